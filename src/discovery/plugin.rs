@@ -8,6 +8,7 @@ use serde_json::{Map, Value as Json};
 
 use super::error::{Result, SourceError};
 use super::notice::NoticePrinter;
+use refloat_base::digest::Digest;
 use refloat_base::process;
 use refloat_controller::{self as controller, program};
 use refloat_inventory::Inventory;
@@ -39,10 +40,12 @@ pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: NoticePr
         command.arg("-i").arg(source);
     }
     let no_password = tempfile::NamedTempFile::new()?;
-    std::fs::write(&no_password, "none")?;
+    // Ansible masks a password wherever it occurs in a message, so this one is no word
+    std::fs::write(&no_password, Digest::of(no_password.path().to_string_lossy().as_bytes()).to_string())?;
     command.envs(settings_above(&sources, no_password.path()));
     // `--export` leaves the vars of groups with their groups, so that `group_vars` can override them
-    command.args(["--list", "--export"]).envs([
+    // since 2.22, Ansible masks secrets in what it prints, also inside names, but not in what it writes to `--output`
+    command.args(["--list", "--export", "--output", "/dev/stdout"]).envs([
         // without it, a plugin that fails gives exit code 0 and the hosts that it has found so far
         ("ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED", "true"),
         ("ANSIBLE_DEPRECATION_WARNINGS", "false"),

@@ -27,6 +27,7 @@ mod var;
 mod vars;
 mod vault;
 
+pub use ansible::playbooks::PlayVar;
 pub use file::SimpleHost;
 pub use host_name::host_name;
 pub use model::{ConnectSettings, Group, Host, HostDetails, HostName, Inventory, Via, is_name};

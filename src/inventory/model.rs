@@ -189,8 +189,8 @@ pub struct HostDetails {
     pub unusable: Vec<Sp<String>>,
     /// Settings that have no effect.
     pub ignored: Vec<Sp<String>>,
-    /// Ansible's vars for its address, port and user, unless a file in refloat's format decides.
-    pub login_vars: Vec<&'static str>,
+    /// The settings that no file in refloat's format decides, each with Ansible's vars for it.
+    pub login_vars: Vec<(&'static str, &'static [&'static str])>,
     /// The first name of the same machine. Ansible allows several.
     pub same_as: Option<HostName>,
 }
@@ -216,6 +216,8 @@ pub struct Inventory {
     pub(super) name: String,
     pub(super) hosts: IndexMap<HostName, Host>,
     pub(super) groups: IndexMap<String, Group>,
+    /// Only for its vars: it is none of the `hosts`.
+    pub(super) controller: Option<Host>,
 }
 
 impl Inventory {
@@ -229,8 +231,9 @@ impl Inventory {
                 groups.entry(name.clone()).or_insert_with(|| none(name)).hosts.push(host.name.clone());
             }
         }
-        let hosts = hosts.into_iter().map(|host| (host.name.clone(), host)).collect();
-        Self { name: name.to_owned(), hosts, groups }
+        let mut hosts: IndexMap<HostName, Host> = hosts.into_iter().map(|host| (host.name.clone(), host)).collect();
+        let controller = hosts.shift_remove(HostName::CONTROLLER);
+        Self { name: name.to_owned(), hosts, groups, controller }
     }
 
     /// Takes the addresses and ports that hosts of the same names have in a later inventory. Returns the hosts that
@@ -259,8 +262,23 @@ impl Inventory {
         &self.name
     }
 
-    pub fn hosts_mut(&mut self) -> impl Iterator<Item = &mut Host> {
-        self.hosts.values_mut()
+    /// Takes the controller's vars away.
+    pub fn drop_controller(&mut self) {
+        self.controller = None;
+    }
+
+    /// All that have vars: the hosts, and then the controller.
+    pub fn with_controller(&self) -> impl Iterator<Item = &Host> {
+        self.hosts.values().chain(&self.controller)
+    }
+
+    pub fn with_controller_mut(&mut self) -> impl Iterator<Item = &mut Host> {
+        self.hosts.values_mut().chain(&mut self.controller)
+    }
+
+    /// A host or the controller, for its vars.
+    pub fn host_or_controller(&self, name: &str) -> Option<&Host> {
+        if name == HostName::CONTROLLER { self.controller.as_ref() } else { self.hosts.get(name) }
     }
 
     /// All hosts in the order of the text.

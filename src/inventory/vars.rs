@@ -6,7 +6,10 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
+use super::ansible::connection::ADDRESS_VARS;
+use super::ansible::playbooks::PlayVar;
 use super::ansible::scope::HostScope;
+use super::layers::Setting as _;
 use super::var::{HostVar, InVault, Layer};
 use super::vault::{DecryptionNeed, VaultError};
 use refloat_base::span::Span;
@@ -69,24 +72,45 @@ impl HostVars {
         }
     }
 
-    /// A var with the encrypted files that were opened for others, if they change its value.
-    pub fn overridden(&self, name: &str) -> Option<HostVar> {
-        let scope = self.ansible.as_ref().filter(|_| matches!(self.vault(name), InVault::Maybe(_)))?;
-        let var = scope.decrypted(name, DecryptionNeed::IfOpen).ok()?.0.filter(|var| var.vault == InVault::Yes)?;
-        let is_same = self.value(name).zip(var.value.as_ref().ok()).is_some_and(|(clear, value)| {
-            clear == *value || clear.text().is_some_and(|text| value.text() == Some(text))
-        });
-        (!is_same).then_some(var)
+    /// The values that plays and roles give a var which the inventory lacks.
+    pub fn set_by_plays(&self, name: &str) -> Vec<&PlayVar> {
+        self.ansible.iter().flat_map(|vars| vars.scope.instead_of_unset(&vars.host, name)).collect()
+    }
+
+    /// The encrypted file that gives one of Ansible's own vars another value than it has in the clear.
+    pub fn changed_by_vault(&self, name: &str, need: DecryptionNeed) -> Result<Option<Span>, VaultError> {
+        let Some(scope) = &self.ansible else { return Ok(None) };
+        let clear = scope.var(name);
+        let may_change = match &clear {
+            Some(var) => var.value.is_ok() && var.vault != InVault::No,
+            None => self.encrypted_files().next().is_some(),
+        };
+        if !may_change {
+            return Ok(None);
+        }
+        let (var, _) = scope.decrypted(name, need)?;
+        Ok(var.filter(|var| !clear.is_some_and(|clear| has_same_value(&clear, var))).map(|var| var.written.span))
+    }
+
+    /// The host's own encrypted file, if that may set its address.
+    pub fn file_that_may_set_address(&self) -> Option<Span> {
+        self.ansible.as_ref()?.closed_host_file(ADDRESS_VARS)
     }
 
     /// Decrypts the parts of a var. If that fails for a required var, the error becomes the reason why it has no value.
     pub fn decrypt(&mut self, name: &str, need: DecryptionNeed) -> Result<(), VaultError> {
         let Some(scope) = &self.ansible else { return Ok(()) };
         let var = match scope.decrypted(name, need) {
-            Ok((var, pieces)) => {
-                self.pieces.extend(pieces);
-                var
-            }
+            Ok((var, pieces)) => match (scope.var(name), var) {
+                // what stands in the clear too is no secret
+                (Some(clear), Some(var)) if has_same_value(&clear, &var) => {
+                    Some(HostVar { vault: InVault::No, ..clear })
+                }
+                (_, var) => {
+                    self.pieces.extend(pieces);
+                    var
+                }
+            },
             Err(error) => {
                 if need == DecryptionNeed::Required {
                     self.decrypted.insert(name.to_owned(), self.undecrypted(name, &error));
@@ -101,14 +125,16 @@ impl HostVars {
     fn undecrypted(&self, name: &str, error: &VaultError) -> Option<HostVar> {
         let var = self.get(name).or_else(|| {
             let file = self.encrypted_files().last()?;
-            let why = Sp::new("it may be in this file, which is encrypted with Ansible Vault".to_owned(), file);
-            Some(HostVar {
-                value: Err(why),
-                vault: InVault::Maybe(file),
-                ..HostVar::plain(&Arc::new(Tree::new(Node::Null, file)))
-            })
+            Some(HostVar { vault: InVault::Maybe(file), ..HostVar::plain(&Arc::new(Tree::new(Node::Null, file))) })
         })?;
-        Some(HostVar { value: var.value.map_err(|why| why.map(|why| format!("{why}, and {error}"))), ..var })
+        let why = match (&var.value, var.vault) {
+            (Err(why), _) => why.clone(),
+            (Ok(_), InVault::Maybe(file)) => {
+                Sp::new("it may be in this file, which is encrypted with Ansible Vault".to_owned(), file)
+            }
+            (Ok(_), _) => return Some(var),
+        };
+        Some(HostVar { value: Err(why.map(|why| format!("{why}, and {error}"))), ..var })
     }
 
     /// The decrypted texts that were inserted into longer values. They are secrets by themselves.
@@ -120,6 +146,11 @@ impl HostVars {
     pub fn learn_pieces(&mut self, other: &Self) {
         self.pieces.extend_from_slice(&other.pieces);
     }
+}
+
+fn has_same_value(one: &HostVar, other: &HostVar) -> bool {
+    let (Ok(one), Ok(other)) = (&one.value, &other.value) else { return false };
+    one.same(other) || one.text().is_some_and(|text| other.text() == Some(text))
 }
 
 impl FromIterator<(String, Arc<Tree>)> for HostVars {

@@ -19,8 +19,6 @@ pub struct AnsibleVault {
 /// The need for a value, which decides whether to decrypt and prompt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DecryptionNeed {
-    /// Only files that are decrypted already count.
-    IfOpen,
     /// The work can go on without it, so there is no password prompt.
     Wanted,
     Required,

@@ -5,13 +5,16 @@ use std::sync::{Arc, Mutex};
 use indexmap::IndexMap;
 
 use refloat_action::ShellRules;
-use refloat_base::diag::Diagnostics;
+use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Sources;
 use refloat_inventory::{HostName, Inventory};
 use refloat_runbook::{Runbook, TemplateFiles};
 use refloat_template::Value;
 
-use super::{HostLimit, OperatorInputs, Plan, StoredPlan, external_values, hosts, params, unsupported, vault};
+use super::external_values::VarName;
+use super::{
+    HostLimit, OperatorInputs, Plan, StoredPlan, controller_vars, external_values, hosts, params, unsupported, vault,
+};
 
 /// Resolves params and targets into a plan. Returns `None` after reporting an error to `diags`.
 pub fn build(
@@ -22,7 +25,7 @@ pub fn build(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Plan> {
-    let Resolution { bound, resolved, parts, vars, limit, found } =
+    let Resolution { bound, resolved, parts, vars, limit, found, of_controller } =
         resolve(&runbook, &mut inventory, given, sources, diags);
     let runbook = bound.unwrap_or(runbook);
     if diags.has_errors() {
@@ -41,7 +44,7 @@ pub fn build(
     );
     // a drill breaks its lab on purpose, with commands that may well fail
     let shell_rules = if runbook.of_drill { ShellRules::Original } else { stored.shell_rules() };
-    Some(Plan {
+    let plan = Plan {
         file: Some(sources.get(runbook.name.span.source).name.to_string()),
         runbook,
         inventory,
@@ -59,7 +62,16 @@ pub fn build(
         of_drill: IndexMap::new(),
         redactors: Mutex::default(),
         open_words: std::sync::OnceLock::new(),
-    })
+    };
+    if of_controller.is_empty() {
+        return Some(plan);
+    }
+    let plan = Arc::new(plan);
+    let read = controller_vars::read(&plan);
+    for (_, finding) in of_controller.into_iter().filter(|(name, _)| read.contains(name)) {
+        diags.push(finding);
+    }
+    if diags.has_errors() { None } else { Arc::into_inner(plan) }
 }
 
 /// Reports the findings of [`build`], and makes no plan.
@@ -81,6 +93,8 @@ struct Resolution {
     vars: IndexMap<(String, String), Value>,
     limit: HostLimit,
     found: hosts::Found,
+    /// The vars that the controller cannot use. Most vars are meant for hosts, so each counts only if the controller reads it.
+    of_controller: Vec<(VarName, Diagnostic)>,
 }
 
 fn resolve(
@@ -104,21 +118,30 @@ fn resolve(
     found.refusals(&limit).chain(found.mistakes.iter().cloned()).for_each(|refusal| diags.push(refusal));
     let touched: Vec<HostName> = found.touched.iter().cloned().collect();
     let mut findings = unsupported::connections(touched.iter().filter_map(|name| inventory.host(name)));
+    findings.extend(touched.iter().filter_map(|name| vault::connection(inventory.host(name)?)));
+    if !found.has_vars_read(&HostName::controller()) {
+        inventory.drop_controller();
+    }
+    let mut of_controller = Vec::new();
     for book in runbook.books() {
         let is_given = |name: &str| vars.contains_key(&(book.name.value.clone(), name.to_owned()));
-        let is_used = |name: &HostName| found.touched.contains(name) || found.read.contains(name);
-        for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
-            findings.extend(vault::decrypt(book, host, is_given));
+        let is_built_in = unsupported::is_built_in(book, sources);
+        for host in inventory.with_controller_mut().filter(|host| found.has_vars_read(&host.name)) {
+            vault::decrypt(book, host, is_built_in, is_given);
         }
-        for host in inventory.hosts_mut().filter(|host| is_used(&host.name)) {
-            findings.extend(vault::correct(book, host, is_given));
-        }
-        params::check_vars(book, inventory, &touched, diags);
+        let checked: Vec<_> = touched.iter().filter_map(|name| inventory.host_or_controller(name)).collect();
+        params::check_vars(book, &checked, diags);
         let hosts = found.touched.union(&found.read).filter_map(|name| inventory.host(name));
-        findings.extend(unsupported::vars(book, hosts, is_given));
+        findings.extend(unsupported::vars(book, hosts, is_built_in, is_given));
+        if let Some(controller) = inventory.host_or_controller(HostName::CONTROLLER) {
+            for (name, var) in &book.vars {
+                let finding = unsupported::var(controller, var, is_built_in, is_given(name));
+                of_controller.extend(finding.map(|finding| ((book.name.value.clone(), name.clone()), finding)));
+            }
+        }
     }
     for finding in unsupported::once_for_each_place(findings) {
         diags.push(finding);
     }
-    Resolution { bound, resolved, parts, vars, limit, found }
+    Resolution { bound, resolved, parts, vars, limit, found, of_controller }
 }

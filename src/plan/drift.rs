@@ -94,7 +94,7 @@ fn changed_hosts(plan: &Plan, then: &StoredPlan, inventory: &Inventory) -> Vec<(
     let mut values = Values::default();
     let changed = then.hosts.iter().filter(|(_, stored)| !stored.only_named).filter_map(|(name, stored)| {
         let old = stored.with(&then.shared).comparable();
-        let new = inventory.host(name).map(|host| {
+        let new = inventory.host_or_controller(name).map(|host| {
             let mut new = StoredHost::new(host, &plan.runbook, &mut values);
             // never decrypt just to compare
             let encrypted = old.secrets().filter(|name| host.vars.vault(name) != InVault::No);

@@ -114,6 +114,11 @@ pub(super) struct Found {
 }
 
 impl Found {
+    /// Whether templates may read the vars of a host. The controller often only runs a step or a probe for other hosts.
+    pub(super) fn has_vars_read(&self, host: &HostName) -> bool {
+        self.read.contains(host) || self.touched.contains(host) && !host.is_controller()
+    }
+
     /// The errors that keep the runbook from running under this limit.
     pub(super) fn refusals(&self, limit: &HostLimit) -> impl Iterator<Item = Diagnostic> {
         let idle = !limit.is_none() && !self.has_work && self.refused.is_empty();
@@ -256,12 +261,14 @@ impl<'a> Walk<'a> {
     }
 
     fn needs(&mut self, what: &str, at: Span, hosts: &[HostName]) {
+        self.found.read.extend(hosts.iter().filter(|host| host.is_controller()).cloned());
         self.found.refused.extend(self.about.and_then(|limit| limit.refusal(what, at, hosts)));
     }
 
     /// Collects a step's own hosts, within the limit.
     fn subjects(&mut self, step: &Step, selector: &Selector, limit: &HostLimit) {
         let all = self.resolve(selector);
+        self.found.read.extend(all.iter().filter(|host| host.is_controller()).cloned());
         let admitted: Vec<HostName> = all.iter().filter(|host| limit.admits(host)).cloned().collect();
         // the limit may drop some hosts of a per-host guard, but with none left it would pass unchecked
         if let (StepBody::Judge(_, guards) | StepBody::Wait(Wait { until: guards, .. }), []) =

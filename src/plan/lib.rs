@@ -6,6 +6,7 @@ mod at_gate;
 mod blast_radius;
 mod build;
 mod condition;
+mod controller_vars;
 mod describe;
 mod drift;
 mod external_values;

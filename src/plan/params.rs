@@ -8,7 +8,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::nearest;
 use refloat_base::secret::MASK;
 use refloat_base::span::{Sources, Span};
-use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
+use refloat_inventory::{Host, HostName, Inventory, NameMeaning, Selector, SelectorNames};
 use refloat_runbook::{Param, Runbook, Var, VarValue};
 use refloat_template::Value;
 use refloat_text::{Node, Tree};
@@ -317,9 +317,9 @@ impl SelectorNames for Static<'_> {
 }
 
 /// Checks the inventory's values of declared vars, for the hosts that a plan may touch.
-pub(super) fn check_vars(runbook: &Runbook, inventory: &Inventory, hosts: &[HostName], diags: &Diagnostics) {
+pub(super) fn check_vars(runbook: &Runbook, hosts: &[&Host], diags: &Diagnostics) {
     for (name, Var { limits, .. }) in &runbook.vars {
-        let found = hosts.iter().filter_map(|host| inventory.host(host)?.vars.get(name));
+        let found = hosts.iter().filter_map(|host| host.vars.get(name));
         let mut last = None;
         // the message would quote a password
         for tree in found.filter(|var| !var.is_secret()).filter_map(|var| var.value.ok()) {

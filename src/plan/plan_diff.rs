@@ -94,7 +94,10 @@ impl Effects {
         walk.book(&plan.runbook, "the runbook");
         walk.steps(&plan.runbook.steps, None);
         let done = walk.done;
-        let reached = stored.hosts.into_iter().filter(|(name, _)| touched.iter().any(|host| host.as_str() == name));
+        let reached = stored
+            .hosts
+            .into_iter()
+            .filter(|(name, _)| touched.iter().any(|host| host.as_str() == name && !host.is_controller()));
         let reached = reached.map(|(name, mut host)| {
             // these are compared where a step reads them
             host.vars.clear();

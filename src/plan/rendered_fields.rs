@@ -173,6 +173,7 @@ impl Scope for Timed<'_> {
 fn shown(value: &Value) -> String {
     match value {
         Value::Str(text) => text.to_string(),
+        Value::Spelled(number) => number.written().to_owned(),
         other => other.to_json().to_string(),
     }
 }
@@ -212,6 +213,12 @@ impl<'a> Fields<'a> {
     /// The references of all fields.
     pub(super) fn reads(&self) -> impl Iterator<Item = &Reference> {
         self.all.iter().flat_map(|(field, _)| field.references())
+    }
+
+    /// The references of the fields that are rendered for a host.
+    pub(super) fn reads_for<'s>(&'s self, host: &'s str) -> impl Iterator<Item = &'s Reference> {
+        let own = self.all.iter().filter(move |(_, hosts)| hosts.iter().flatten().any(|name| name == host));
+        own.flat_map(|(field, _)| field.references())
     }
 
     pub(super) fn selectors(&self) -> impl Iterator<Item = &Selector> {

@@ -29,7 +29,10 @@ impl Plan {
             for secret in &secrets {
                 redactor.learn_parts_of(secret);
             }
-            self.inventory.hosts().flat_map(|host| host.vars.pieces()).for_each(|piece| redactor.learn_part(piece));
+            self.inventory
+                .with_controller()
+                .flat_map(|host| host.vars.pieces())
+                .for_each(|piece| redactor.learn_part(piece));
         }
         self.redactors.lock().unwrap_or_else(PoisonError::into_inner).push(redactor.clone());
     }
@@ -52,7 +55,7 @@ impl Plan {
             scope.params().values().for_each(&mut learn);
             let secret = |(_, var): &(&String, &refloat_runbook::Var)| var.limits.kind.value == ValueType::Secret;
             for (name, _) in scope.book().vars.iter().filter(secret) {
-                for host in self.inventory.hosts() {
+                for host in self.inventory.with_controller() {
                     let view = HostValues::new(&scope, Some(host.name.as_str()), None);
                     // a host without this var has nothing to mask
                     if let Ok(read) = view.read(ScopeBase::Root, &["vars", name]) {
@@ -72,6 +75,7 @@ impl Plan {
             Value::Str(text) => text.to_string(),
             Value::Int(number) => number.to_string(),
             Value::Float(number) => number.to_string(),
+            Value::Spelled(number) => number.written().to_owned(),
             _ => return,
         };
         let redactors = self.redactors.lock().unwrap_or_else(PoisonError::into_inner);

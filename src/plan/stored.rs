@@ -61,6 +61,7 @@ pub struct StoredPlan {
     pub limit: HostLimit,
     pub inventory: String,
     /// The hosts that the plan may touch or read, in inventory order, plus stubs for hosts that selectors only name.
+    /// The controller is the last, if it has vars.
     pub hosts: IndexMap<String, StoredHost>,
     /// Var values that many hosts share.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -116,21 +117,27 @@ impl StoredPlan {
     ) -> Self {
         let part_text = |book: &Arc<Runbook>| sources.get(book.name.span.source).text.to_string();
         let mut values = Values::default();
-        let hosts = inventory.hosts().filter_map(|host| {
-            let kept = if found.touched.contains(&host.name) || found.read.contains(&host.name) {
+        let hosts = inventory.with_controller().filter_map(|host| {
+            let kept = if found.has_vars_read(&host.name) {
                 StoredHost::new(host, runbook, &mut values)
             } else if found.named.contains(&host.name) {
                 StoredHost::only_named(host)
             } else {
                 return None;
             };
+            if host.name.is_controller() && kept.vars.is_empty() {
+                return None;
+            }
             Some((host.name.to_string(), kept))
         });
         let mut hosts: IndexMap<String, StoredHost> = hosts.collect();
         let shared = values.share(hosts.values_mut());
         let mut of_environment: BTreeMap<String, BTreeMap<String, serde_json::Value>> = BTreeMap::new();
         for ((book, name), value) in vars.iter().filter(|(_, value)| !matches!(value, Value::Secret(_))) {
-            of_environment.entry(book.clone()).or_default().insert(name.clone(), value.to_json());
+            of_environment
+                .entry(book.clone())
+                .or_default()
+                .insert(name.clone(), value.with_spellings_as_strings().to_json());
         }
         Self {
             version: VERSIONS[VERSIONS.len() - 1],
@@ -204,7 +211,7 @@ fn kept(values: &IndexMap<String, Value>) -> BTreeMap<String, serde_json::Value>
     let kept = |(name, value): (&String, &Value)| {
         let kept = match value {
             Value::Secret(_) => serde_json::json!({ "secret": name }),
-            other => other.to_json(),
+            other => other.with_spellings_as_strings().to_json(),
         };
         (name.clone(), kept)
     };

@@ -4,9 +4,10 @@ use std::collections::{HashMap, HashSet};
 
 use super::vault;
 use refloat_base::diag::Diagnostic;
-use refloat_inventory::{Host, InVault};
-use refloat_runbook::{Runbook, ValueType, Var};
-use refloat_text::{Node, Scalar, Tree};
+use refloat_base::span::{Sources, Span};
+use refloat_inventory::{Host, InVault, PlayVar};
+use refloat_runbook::{Runbook, ValueType, Var, VarValue};
+use refloat_text::{self as text, Node, Scalar, Tree};
 
 const UNSUPPORTED: &str = "inventory-unsupported";
 
@@ -33,16 +34,16 @@ pub fn connections<'a>(hosts: impl Iterator<Item = &'a Host>) -> Vec<Diagnostic>
 pub fn vars<'a>(
     book: &Runbook,
     hosts: impl Iterator<Item = &'a Host>,
+    is_built_in: bool,
     is_given: impl Fn(&str) -> bool,
 ) -> Vec<Diagnostic> {
     let of_host = |host| book.vars.values().map(move |var| (host, var));
-    // skip vars that still await decryption
-    let open = |(host, var): &(&Host, &Var)| vault::need(host, var, is_given(&var.name)).is_none();
-    let found = hosts.flat_map(of_host).filter(open).filter_map(|(host, one)| var(host, one, is_given(&one.name)));
+    let found = hosts.flat_map(of_host).filter_map(|(host, one)| var(host, one, is_built_in, is_given(&one.name)));
     once_for_each_place(found)
 }
 
-fn var(host: &Host, var: &Var, is_given: bool) -> Option<Diagnostic> {
+/// Why a var is unusable on a host. One that still awaits decryption is not judged.
+pub(super) fn var(host: &Host, var: &Var, is_built_in: bool, is_given: bool) -> Option<Diagnostic> {
     const AS_SECRET: &str = "declare it with `type: secret`";
     let (name, is_secret) = (&var.name.value, var.limits.kind.value == ValueType::Secret);
     let cannot = |span, why: &str| {
@@ -53,17 +54,32 @@ fn var(host: &Host, var: &Var, is_given: bool) -> Option<Diagnostic> {
         None => format!("add a second inventory (-i FILE) with `vars: {{ {name}: VALUE }}`"),
     };
     let Some(found) = host.vars.get(name) else {
-        let (InVault::Maybe(file), false) = (host.vars.vault(name), is_given) else { return None };
-        let message = format!("cannot tell whether this encrypted file sets vars of the runbook, such as `{name}`");
-        let help = format!("if it does, {AS_SECRET}, or {}", supply());
-        return Some(Diagnostic::warning("inventory-ignored", file, message).help(help));
+        if is_given || is_built_in {
+            return None;
+        }
+        let other = host.vars.set_by_plays(name).into_iter().find(|set| !is_default(set, var))?;
+        let why = format!("the inventory lacks it, and Ansible takes it from {}", other.file.display());
+        return Some(cannot(var.name.span, &why).help(format!("set it in the inventory, or {}", supply())));
+    };
+    if vault::need(host, var, is_given).is_some() {
+        return None;
+    }
+    // an encrypted file overrides the top of a second inventory, but not its hosts and groups
+    let overrule = || {
+        if host.name.is_controller() {
+            return "move it to a file that is not encrypted".to_owned();
+        }
+        format!(
+            "add a second inventory (-i FILE) with `groups: {{ settled: {{ hosts: \"*\", vars: {{ {name}: VALUE }} }} }}`"
+        )
     };
     let (written, is_encrypted) = (found.written.span, found.vault == InVault::Yes);
     match &found.value {
-        Ok(value) if found.is_secret() => {
-            let why = if is_encrypted { "it is encrypted with Ansible Vault" } else { "it contains a password" };
-            (!is_secret).then(|| cannot(value.span, why).help(AS_SECRET))
-        }
+        Ok(_) if found.is_secret() && is_secret => None,
+        Ok(value) if is_encrypted => Some(
+            cannot(value.span, "it is encrypted with Ansible Vault").help(format!("{AS_SECRET}, or {}", overrule())),
+        ),
+        Ok(value) if found.is_secret() => Some(cannot(value.span, "it contains a password").help(AS_SECRET)),
         Ok(value) => {
             let is_number = matches!(var.limits.kind.value, ValueType::Int | ValueType::Float | ValueType::Size);
             let help = "write it without a leading zero";
@@ -74,12 +90,27 @@ fn var(host: &Host, var: &Var, is_given: bool) -> Option<Diagnostic> {
             let help = match found.vault {
                 InVault::No => supply(),
                 InVault::Yes if !is_secret => format!("{AS_SECRET}, or {}", supply()),
+                InVault::Maybe(_) if var.env.is_none() => format!("check the Vault password, or {}", overrule()),
                 _ => format!("check the Vault password, or {}", supply()),
             };
             let error = cannot(written, why).help(help);
             Some(if written == why.span { error } else { error.and(why.span, "because of this") })
         }
     }
+}
+
+/// Whether a play or a role gives a var the value that it has anyway.
+fn is_default(set: &PlayVar, var: &Var) -> bool {
+    match var.default.as_ref().map(|default| &default.value) {
+        Some(VarValue::Value(value)) => set.is(&text::from_json(&value.to_json(), Span::NOWHERE)),
+        Some(VarValue::Data(_)) => false,
+        None => var.limits.optional && set.is_empty(),
+    }
+}
+
+/// Whether a runbook is one of refloat's own.
+pub fn is_built_in(book: &Runbook, sources: &Sources) -> bool {
+    sources.get(book.name.span.source).name.starts_with(text::built_in::ROOT)
 }
 
 /// Whether a number such as `010` has another value in Ansible than here.

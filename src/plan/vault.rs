@@ -1,60 +1,63 @@
-//! Decrypts only the Ansible Vault values that a runbook needs.
+//! Decrypts the files and values of Ansible Vault that may decide a runbook's vars, or how its hosts are reached.
 
 use refloat_base::diag::Diagnostic;
-use refloat_inventory::{DecryptionNeed, Host, InVault, VaultError, Via};
+use refloat_inventory::{DecryptionNeed, Host, InVault};
 use refloat_runbook::{Runbook, ValueType, Var};
 
-/// Decrypts the runbook's vars on a host, and returns diagnostics for files that stay encrypted. `is_given` says whether a
-/// var is set by the environment.
-pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -> bool) -> Vec<Diagnostic> {
-    let mut findings = Vec::new();
+/// Decrypts the runbook's vars on a host. A var that stays in doubt loses its value, with the reason. `is_given` says
+/// whether a var is set by the environment.
+pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_built_in: bool, is_given: impl Fn(&str) -> bool) {
     for (name, var) in &book.vars {
-        let Some(need) = need(host, var, is_given(name)) else { continue };
-        if let (Err(why), InVault::Maybe(file)) = (host.vars.decrypt(name, need), host.vars.vault(name)) {
-            let message = format!("cannot tell whether this encrypted file sets the secret `{name}`");
-            // Ansible also stops on a wrong password
-            let finding = match why {
-                VaultError::NoPassword | VaultError::NotInstalled => {
-                    Diagnostic::warning("inventory-ignored", file, message)
-                }
-                VaultError::Failed(_) | VaultError::NotVars => {
-                    Diagnostic::error("inventory-unsupported", file, message)
-                }
-            };
-            findings.push(finding.help(why.to_string()));
+        let Some(mut need) = need(host, var, is_given(name)) else { continue };
+        // a built-in runbook asks the host for what the inventory does not say, and nobody needs a password for that
+        if is_built_in && host.vars.get(name).is_none() {
+            need = DecryptionNeed::Wanted;
         }
+        // a failure surfaces later, as the reason why the var has no value
+        let _ = host.vars.decrypt(name, need);
     }
-    findings
 }
 
-/// Replaces plain values that decrypted files override. Call it after [`decrypt`] has run for all hosts, since they share
-/// files. An overridden address, port or user only gives a warning: those cannot be kept secret.
-pub(super) fn correct(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -> bool) -> Option<Diagnostic> {
-    for name in book.vars.keys().filter(|name| !is_given(name)) {
-        if host.vars.overridden(name).is_some() {
-            // a failure surfaces later, as the reason why the var has no value
-            let _ = host.vars.decrypt(name, DecryptionNeed::Required);
-        }
-    }
-    host.details.login_vars.iter().filter(|_| host.connect.via == Via::Ssh).find_map(|name| {
-        let place = host.vars.overridden(name)?.written.span;
-        let message = format!("an encrypted file changes `{name}` of `{}`, which refloat does not follow", host.name);
-        let help = "set the host's `connect` in a second inventory in refloat's format";
-        Some(Diagnostic::warning("inventory-ignored", place, message).help(help))
-    })
-}
-
-/// Whether a var requires, wants or can skip decryption. Only a secret may take its value from the vault.
+/// Whether a var needs decrypting. Only a secret may take its value from the vault, but any var may be overridden there.
 pub(super) fn need(host: &Host, var: &Var, is_given: bool) -> Option<DecryptionNeed> {
-    let vault = Some(host.vars.vault(&var.name)).filter(|vault| *vault != InVault::No)?;
-    let is_secret = var.limits.kind.value == ValueType::Secret;
-    match host.vars.get(&var.name).map(|found| found.value.is_ok()) {
-        // an encrypted file may override it
-        Some(true) => is_secret.then_some(DecryptionNeed::Wanted),
-        _ if is_given => None,
-        // if no encrypted file defines the referenced var, its `default` applies
-        Some(false) => (is_secret || vault != InVault::Yes).then_some(DecryptionNeed::Required),
-        None if var.default.is_some() || var.limits.optional => is_secret.then_some(DecryptionNeed::Wanted),
-        None => is_secret.then_some(DecryptionNeed::Required),
+    let vault = host.vars.vault(&var.name);
+    let has_value = host.vars.value(&var.name).is_some();
+    let is_refused_anyway = vault == InVault::Yes && var.limits.kind.value != ValueType::Secret;
+    if vault == InVault::No || is_refused_anyway || is_given && !has_value {
+        return None;
     }
+    Some(DecryptionNeed::Required)
+}
+
+/// Refuses a host that an encrypted file has Ansible reach in another way: those settings cannot be kept secret.
+///
+/// Without a password, only the host's own file counts, since that may hold its address. A file of a group is no place for
+/// one, and nearly every project has such a file.
+pub(super) fn connection(host: &Host) -> Option<Diagnostic> {
+    let refusal = |place, message: String, key: &str| {
+        let setting =
+            if key == "address" { "address: VALUE".to_owned() } else { format!("connect: {{ {key}: VALUE }}") };
+        Diagnostic::error("inventory-unsupported", place, format!("cannot connect to `{}`: {message}", host.name))
+            .help(format!("add a second inventory (-i FILE) with `hosts: {{ {}: {{ {setting} }} }}`", host.name))
+    };
+    for (key, names) in &host.details.login_vars {
+        let own_file = if *key == "address" { host.vars.file_that_may_set_address() } else { None };
+        let need = if own_file.is_some() { DecryptionNeed::Required } else { DecryptionNeed::Wanted };
+        for name in *names {
+            match (host.vars.changed_by_vault(name, need), own_file) {
+                (Ok(Some(file)), _) => {
+                    return Some(refusal(
+                        file,
+                        format!("this encrypted file sets `{name}`, which cannot be kept secret"),
+                        key,
+                    ));
+                }
+                (Err(why), Some(file)) => {
+                    return Some(refusal(file, format!("this encrypted file may set its address, and {why}"), key));
+                }
+                (Ok(None) | Err(_), _) => {}
+            }
+        }
+    }
+    None
 }

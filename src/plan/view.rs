@@ -77,7 +77,7 @@ impl<'a> HostValues<'a> {
             path: format!("vars.{name} of host {host} ({why})"),
             known: Vec::new(),
         };
-        let written = self.scope.plan().inventory.host(host).and_then(|h| h.vars.value(name));
+        let written = self.scope.plan().inventory.host_or_controller(host).and_then(|h| h.vars.value(name));
         let written = written.map(|tree| VarValue::new(&var.limits.converted(&tree)));
         let elsewhere = || self.scope.plan().vars.get(&(runbook.name.value.clone(), name.to_owned())).cloned();
         let readers = || std::iter::successors(self.reader, |reader| reader.around);
@@ -171,7 +171,8 @@ impl Scope for HostValues<'_> {
         };
         match path {
             [root, name] if root == "vars" => {
-                let written = scope.plan().inventory.host(self.host?).and_then(|host| host.vars.value(name));
+                let written =
+                    scope.plan().inventory.host_or_controller(self.host?).and_then(|host| host.vars.value(name));
                 let (written, var) = (written.map(|tree| VarValue::new(&tree)), scope.book().vars.get(name)?);
                 let VarValue::Data(data) = written.as_ref().or(var.default.as_ref().map(|default| &default.value))?
                 else {

@@ -52,7 +52,7 @@ impl HostSecrets {
         for (host, kept) in &stored.hosts {
             let missing: Vec<_> = kept.secrets().filter(|name| !given.contains(&format!("{host}/{name}"))).collect();
             let now = if missing.is_empty() { None } else { (**self.inventory).as_ref() };
-            let Some(mut vars) = now.and_then(|now| Some(now.host(host)?.vars.clone())) else { continue };
+            let Some(mut vars) = now.and_then(|now| Some(now.host_or_controller(host)?.vars.clone())) else { continue };
             for name in missing {
                 // a clear-text value is no substitute: the run may have used another value
                 if vars.vault(name) != InVault::No
@@ -74,7 +74,7 @@ impl HostSecrets {
     /// Lets the hosts of the restored plan decrypt their passwords for `become`, and know the pieces of their secrets.
     pub fn give_to(self, restored: &mut Inventory) {
         let mut read = self.read.iter().peekable();
-        for host in restored.hosts_mut() {
+        for host in restored.with_controller_mut() {
             // both are in the order of the stored plan
             if let Some((_, vars)) = read.next_if(|(name, _)| host.name == name.as_str()) {
                 host.vars.learn_pieces(vars);

@@ -168,7 +168,9 @@ fn quote(word: &str) -> String {
 /// Whether a name of `-p` is a secret of the plan: a param, or a var of a host.
 fn is_secret(plan: &Plan, name: &str) -> bool {
     match name.split_once('/') {
-        Some((host, var)) => plan.inventory.host(host).is_some() && plan.runbook.var_is_secret(var) == Some(true),
+        Some((host, var)) => {
+            plan.inventory.host_or_controller(host).is_some() && plan.runbook.var_is_secret(var) == Some(true)
+        }
         None => plan.runbook.params.get(name).is_some_and(|param| param.limits.kind.value == ValueType::Secret),
     }
 }

@@ -78,7 +78,7 @@ pub fn run(args: &ValidateArgs, common: &CommonArgs) -> Exit {
                     surveys.validate(&loaded.files[0], &loaded.runbook, &mut sources, &diags);
                 }
                 if let (Some(loaded), Some(inventory)) = (loaded, &inventory) {
-                    warn_of_unusable_vars(&loaded.runbook, inventory, &diags);
+                    warn_of_unusable_vars(&loaded.runbook, inventory, &sources, &diags);
                 }
                 project::warn_of_old_copy(&project::find(file, ".yaml"), &mut sources, &diags);
             }
@@ -119,8 +119,9 @@ fn files(args: &ValidateArgs, diags: &Diagnostics) -> Vec<PathBuf> {
 }
 
 /// Only warnings: params and the environment decide whether a run needs these values.
-fn warn_of_unusable_vars(runbook: &Runbook, inventory: &Inventory, diags: &Diagnostics) {
-    let found = runbook.books().flat_map(|book| unsupported::vars(book, inventory.hosts(), |_| false));
+fn warn_of_unusable_vars(runbook: &Runbook, inventory: &Inventory, sources: &Sources, diags: &Diagnostics) {
+    let of_book = |book| unsupported::vars(book, inventory.hosts(), unsupported::is_built_in(book, sources), |_| false);
+    let found = runbook.books().flat_map(of_book);
     for finding in unsupported::once_for_each_place(found) {
         diags.push(Diagnostic { code: "inventory-ignored", severity: Severity::Warning, ..finding });
     }

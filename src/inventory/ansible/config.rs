@@ -16,6 +16,8 @@ use refloat_text::{self as text, Node, Sp, Tree, yaml11};
 /// The variable without `ANSIBLE_`, the section and the key.
 type Setting = (&'static str, &'static str, &'static str);
 
+const USUAL_ROLES: &str = "~/.ansible/roles:/usr/share/ansible/roles:/etc/ansible/roles";
+
 const BECOME: &str = "privilege_escalation";
 
 /// The settings of connections, each with the var that overrides it, without `ansible_`.
@@ -41,6 +43,8 @@ pub struct AnsibleConfig {
     pub source: Option<SourceId>,
     pub inventory: Vec<Sp<PathBuf>>,
     pub(super) playbook_dir: Option<PathBuf>,
+    /// The folders of roles, besides those beside a playbook.
+    pub(super) roles_path: Vec<PathBuf>,
     /// As vars, which are weaker than all of the inventory's.
     pub(super) connection: Layer,
     /// Whether a map is merged with that of a weaker layer.
@@ -80,7 +84,12 @@ impl AnsibleConfig {
         ];
         let identities = settings.list(&[("VAULT_IDENTITY_LIST", "defaults", "vault_identity_list")]);
         let file_of = |id: &String| path(id.split_once('@').map_or(id, |(_, file)| file), Path::new(""), env);
+        let (roles, roles_start) = match settings.get(("ROLES_PATH", "defaults", "roles_path")) {
+            Some((list, start)) => (list.value, start),
+            None => (USUAL_ROLES.to_owned(), Path::new("")),
+        };
         Self {
+            roles_path: roles.split(':').map(|item| path(item, roles_start, env)).collect(),
             file: file.cloned(),
             source: text.map(|(source, _)| source),
             inventory: inventory.collect(),

@@ -28,12 +28,34 @@ const IGNORED: [(&[&str], &str); 4] = [
     ),
 ];
 
-/// The settings for ssh's address, port and user, with their vars.
-pub const LOGIN_VARS: [(&str, [&str; 2]); 3] = [
-    ("address", ["ansible_ssh_host", "ansible_host"]),
-    ("port", ["ansible_ssh_port", "ansible_port"]),
-    ("user", ["ansible_ssh_user", "ansible_user"]),
+/// The settings that decide where a step runs and as whom, with their vars.
+pub const LOGIN_VARS: [(&str, &[&str]); 10] = [
+    ("address", ADDRESS_VARS),
+    ("port", &["ansible_ssh_port", "ansible_port"]),
+    ("user", &["ansible_ssh_user", "ansible_user"]),
+    ("via", &["ansible_connection"]),
+    (
+        "identity",
+        &["ansible_ssh_private_key_file", "ansible_private_key_file", "ansible_ssh_private_key", "ansible_private_key"],
+    ),
+    ("ssh_options", &["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"]),
+    (
+        "command",
+        &[
+            "ansible_docker_host",
+            "ansible_podman_host",
+            "ansible_kubectl_pod",
+            "ansible_kubectl_context",
+            "ansible_kubectl_namespace",
+            "ansible_kubectl_kubeconfig",
+        ],
+    ),
+    ("become", &["ansible_become"]),
+    ("become_user", &["ansible_become_user"]),
+    ("become_method", &["ansible_become_method"]),
 ];
+
+pub const ADDRESS_VARS: &[&str] = &["ansible_ssh_host", "ansible_host"];
 
 #[derive(Default)]
 pub struct AnsibleConnection {
@@ -102,6 +124,10 @@ impl Reader<'_> {
             let comment = comment_in(&file).map(|why| Sp::new(format!("the key file: {why}"), file.span));
             self.found.ignored.extend(comment);
             self.put("identity", [self.absolute(&file)], file.span);
+        }
+        if let Some((name, var)) = self.first(&["ssh_private_key", "private_key"]) {
+            let why = format!("`{name}` is not supported; put the key into a file, and name that as `identity`");
+            self.refuse("identity", why, place(&var));
         }
         let key = "ssh_options";
         let mut options = self.words(key, "ssh_args");

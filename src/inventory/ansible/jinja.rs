@@ -1,10 +1,11 @@
 //! The part of Jinja that refers to other vars: `{{ a }}`, `{{ a.b[0] }}`, `{{ hostvars[groups['db'][0]].ip }}`, `~`, and a
 //! few filters. Anything else gives no value, only the reason and the place.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use super::data::{ALL, UNGROUPED};
-use super::scope::{AnsibleScope, Written, is_map};
+use super::scope::{AnsibleScope, Written, is_map, name_in_plays};
 use crate::passwords::Secrecy;
 use crate::var::{HostVar, InVault};
 use crate::vault::{DecryptionNeed, VaultError};
@@ -31,9 +32,19 @@ impl Resolved {
             // the reason may quote it
             var.value = var.value.map_err(|why| why.map(|_| NOT_EVALUATED.to_owned()));
         }
+        if let Some(file) = &written.rival {
+            var.value = Err(Sp::new(set_elsewhere(name, file), var.written.span));
+        }
         var
     }
 }
+
+fn set_elsewhere(name: &str, file: &Path) -> String {
+    format!("{} sets `{name}` too, and refloat runs no plays or roles", file.display())
+}
+
+/// What ansible-core 2.22 prints instead of a text that it takes for a secret.
+pub(crate) const REDACTED: &str = "$REDACTED$";
 
 const NOT_EVALUATED: &str = "refloat does not evaluate this Jinja";
 const TOO_LARGE: &str = "it refers to itself, or is too large";
@@ -203,6 +214,11 @@ impl Resolver<'_> {
         if self.depth > MAX_DEPTH || self.size > MAX_BYTES {
             return Err(unsupported(TOO_LARGE, tree.span));
         }
+        let keys = tree.entries().iter().map(|(key, _)| key.as_str());
+        if keys.chain(tree.get(UNSAFE).unwrap_or(tree).text()).any(|text| text.contains(REDACTED)) {
+            let why = format!("Ansible has masked it with `{REDACTED}`; let `ansible-inventory` write with `--output`");
+            return Err(unsupported(why, tree.span));
+        }
         self.depth += 1;
         let node = match (&tree.value, tree.get(UNSAFE)) {
             (_, Some(text)) => Ok(text.value.clone()),
@@ -226,8 +242,7 @@ impl Resolver<'_> {
 
     fn decrypt(&mut self, text: &str, span: Span) -> Result<Node, Error> {
         self.vault = InVault::Yes;
-        let need = self.need.filter(|need| *need != DecryptionNeed::IfOpen);
-        let need = need.ok_or_else(|| unsupported("it is encrypted with Ansible Vault", span))?;
+        let need = self.need.ok_or_else(|| unsupported("it is encrypted with Ansible Vault", span))?;
         self.decrypted += 1;
         self.scope.decrypt(text, need).map(Node::Str).map_err(Error::Vault)
     }
@@ -316,9 +331,9 @@ impl Resolver<'_> {
                 (list(names), keys)
             }
             ("inventory_hostname_short", _) if host.parse::<std::net::IpAddr>().is_err() => {
-                (Node::Str(host.split('.').next().unwrap_or(host).to_owned()), keys)
+                (Node::Str(name_in_plays(host).split('.').next().unwrap_or(host).to_owned()), keys)
             }
-            ("inventory_hostname" | "inventory_hostname_short", _) => (Node::Str(host.to_owned()), keys),
+            ("inventory_hostname" | "inventory_hostname_short", _) => (Node::Str(name_in_plays(host).to_owned()), keys),
             ("inventory_dir", _) if data.hosts.contains_key(host) => {
                 (Node::Str(data.hosts[host].folder.display().to_string()), keys)
             }
@@ -351,8 +366,12 @@ impl Resolver<'_> {
         let (tree, closed) = (written.tree.clone(), written.closed);
         self.vault = self.vault.max(in_vault(&written));
         self.decrypted += usize::from(written.is_decrypted);
+        let rival = written.rival.clone();
         if let Some(reads) = self.reads.as_mut().filter(|reads| reads.iter().all(|(read, _)| read != name)) {
             reads.push((name.to_owned(), written));
+        }
+        if let Some(file) = rival {
+            return Err(unsupported(set_elsewhere(name, &file), span));
         }
         let Some(tree) = tree else { return Ok((self.unset(host, name, closed, span)?, keys)) };
         let names = keys.iter().map(String::as_str).chain([name]);
@@ -371,7 +390,7 @@ impl Resolver<'_> {
             self.reads = None;
         }
         match (name, closed) {
-            ("ansible_host", _) => Ok(Node::Str(host.to_owned())),
+            ("ansible_host", _) => Ok(Node::Str(name_in_plays(host).to_owned())),
             ("ansible_port" | "ansible_user", _) if let Some(tree) = self.scope.configured(host, name) => {
                 Ok(tree.value.clone())
             }

@@ -3,11 +3,13 @@
 use std::collections::HashSet;
 
 use super::data::{AnsibleData, entries, expected};
+use super::jinja::REDACTED;
 use refloat_base::diag::Diagnostic;
 use refloat_text::yaml11::UNSAFE;
 use refloat_text::{Node, Sp, Tree};
 
 pub fn read(tree: &Tree, data: &mut AnsibleData) -> Result<(), Diagnostic> {
+    refuse_masked_names(tree)?;
     let mut listed = HashSet::new();
     for (group, body) in entries(tree)?.iter().filter(|(name, _)| name.value != "_meta") {
         data.group(group);
@@ -31,6 +33,20 @@ pub fn read(tree: &Tree, data: &mut AnsibleData) -> Result<(), Diagnostic> {
     let Some(hosts) = tree.get("_meta").and_then(|meta| meta.get("hostvars")) else { return Ok(()) };
     let mut hosts = entries(hosts)?.iter().filter(|(host, _)| listed.contains(&host.value));
     hosts.try_for_each(|(host, vars)| data.set(host, entries(vars)?))
+}
+
+/// A masked name of a group, a host or a var would leave the true one unset.
+fn refuse_masked_names(tree: &Tree) -> Result<(), Diagnostic> {
+    let mut found: Vec<Sp<String>> = Vec::new();
+    for (group, body) in tree.entries() {
+        found.push(group.clone());
+        found.extend(["hosts", "children"].iter().flat_map(|key| names(body.get(key)).unwrap_or_default()));
+        let of_hosts = body.get("hostvars").map_or(&[][..], Tree::entries).iter().map(|(_, vars)| vars);
+        found.extend(of_hosts.chain(body.get("vars")).flat_map(Tree::entries).map(|(name, _)| name.clone()));
+    }
+    let Some(masked) = found.iter().find(|name| name.contains(REDACTED)) else { return Ok(()) };
+    let error = Diagnostic::error("inventory-unsupported", masked.span, "Ansible has masked a part of this name");
+    Err(error.help("let `ansible-inventory` write with `--output FILE`, which masks nothing"))
 }
 
 fn names(list: Option<&Tree>) -> Result<Vec<Sp<String>>, Diagnostic> {

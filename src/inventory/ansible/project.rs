@@ -6,6 +6,7 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use indexmap::IndexSet;
 use regex::Regex;
 
 use super::config::{self, AnsibleConfig};
@@ -64,6 +65,18 @@ impl AnsibleProject {
     pub fn folders_with_vars(&self) -> Vec<PathBuf> {
         let folders = self.vars_folders.iter().filter(|folder| has_vars(folder));
         folders.filter_map(|folder| openable(folder).canonicalize().ok()).collect()
+    }
+
+    /// The folders that may have the project's playbooks and roles.
+    pub(super) fn playbook_folders(&self) -> Vec<PathBuf> {
+        let real = |folder: &PathBuf| openable(folder).canonicalize().ok();
+        let mut all: IndexSet<PathBuf> = self.vars_folders.iter().chain([&self.root]).filter_map(real).collect();
+        // without `ansible.cfg`, roles show where the project is
+        let has_roles = |folder: &&Path| folder.join("roles").is_dir();
+        let above: Vec<PathBuf> =
+            all.iter().filter_map(|folder| folder.ancestors().take(3).find(has_roles).map(Path::to_owned)).collect();
+        all.extend(above);
+        all.into_iter().filter(|folder| !is_open_to_all(folder)).collect()
     }
 
     pub(super) fn vault(&self) -> AnsibleVault {

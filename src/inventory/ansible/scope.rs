@@ -1,10 +1,12 @@
 //! The layers of all hosts in Ansible's order of precedence. A var is looked up in them, and resolved, when it is read.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::{HashMap, HashSet};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::data::{ALL, AnsibleData};
 use super::jinja::{self, Resolved};
+use super::playbooks::{PlayVar, PlayVars, Strength};
 use super::project::AnsibleProject;
 use super::var_files::{Content, VarFiles};
 use crate::passwords::Passwords;
@@ -13,6 +15,9 @@ use crate::vault::{DecryptionNeed, VaultDecryptor, VaultError};
 use refloat_base::span::Span;
 use refloat_text::yaml11::{UNSAFE, VAULT};
 use refloat_text::{Node, Tree};
+
+/// The controller's name among the hosts. No host can have it.
+pub const CONTROLLER: &str = "(controller)";
 
 /// A host with all of its groups, those of refloat's own files too.
 pub struct GroupedHost {
@@ -28,6 +33,10 @@ pub struct AnsibleScope {
     pub(super) passwords: Passwords,
     pub project: AnsibleProject,
     decrypt: VaultDecryptor,
+    /// The encrypted files of `host_vars`.
+    host_files: HashSet<Span>,
+    /// Read when the first var is.
+    plays: OnceLock<PlayVars>,
     /// The last result for each written value. Hosts for which its references are the same share it.
     resolved: Mutex<HashMap<Span, Arc<Resolved>>>,
 }
@@ -39,11 +48,15 @@ pub(super) struct Written {
     /// An encrypted file that is stronger, and was not opened.
     pub(super) closed: Option<Span>,
     pub(super) is_decrypted: bool,
+    /// A play or a role that gives the var another value, or the only one.
+    pub(super) rival: Option<PathBuf>,
 }
 
 impl Written {
     fn is_same(&self, other: &Self) -> bool {
-        self.closed == other.closed && self.tree.as_ref().map(Arc::as_ptr) == other.tree.as_ref().map(Arc::as_ptr)
+        self.closed == other.closed
+            && self.rival == other.rival
+            && self.tree.as_ref().map(Arc::as_ptr) == other.tree.as_ref().map(Arc::as_ptr)
     }
 }
 
@@ -61,8 +74,20 @@ impl AnsibleScope {
         let vars = inline.chain(in_files).flat_map(|layer| layer.iter()).map(|(name, tree)| (name, &**tree));
         let passwords = Passwords::among(vars);
         let host = |host: GroupedHost| (host.name.clone(), (layers(&data, files, &host, depths), host.groups));
-        let hosts = members.into_iter().map(host).collect();
-        Self { data, hosts, passwords, project, decrypt, resolved: Mutex::default() }
+        let of_hosts = files.iter().flat_map(|files| files.hosts.values().flatten());
+        let host_files = of_hosts.filter_map(|file| file.content.encrypted()).collect();
+        let controller = GroupedHost { name: CONTROLLER.to_owned(), groups: Vec::new() };
+        let hosts = members.into_iter().chain([controller]).map(host).collect();
+        Self {
+            data,
+            hosts,
+            passwords,
+            project,
+            decrypt,
+            host_files,
+            plays: OnceLock::new(),
+            resolved: Mutex::default(),
+        }
     }
 
     /// Looks a name up. Without a need, encrypted files stay closed.
@@ -71,11 +96,8 @@ impl AnsibleScope {
         for content in self.hosts[host].0.iter().rev() {
             let layer = match (content, need) {
                 (Content::Plain(layer), _) => layer,
-                (Content::Encrypted(file), Some(DecryptionNeed::IfOpen)) if let Some(layer) = file.opened() => layer,
-                (Content::Encrypted(file), Some(need @ (DecryptionNeed::Wanted | DecryptionNeed::Required))) => {
-                    file.open(|text| self.decrypt(text, need))?
-                }
-                (Content::Encrypted(file), _) => {
+                (Content::Encrypted(file), Some(need)) => file.open(|text| self.decrypt(text, need))?,
+                (Content::Encrypted(file), None) => {
                     found.closed = found.closed.or(Some(file.header));
                     continue;
                 }
@@ -87,7 +109,28 @@ impl AnsibleScope {
                 break;
             }
         }
+        let rival = match &found.tree {
+            Some(tree) => self.set_by_plays(host, name, Strength::Override).into_iter().find(|var| !var.is(tree)),
+            None => self.instead_of_unset(host, name).into_iter().next(),
+        };
+        found.rival = rival.map(|var| var.file.clone());
         Ok(found)
+    }
+
+    fn set_by_plays(&self, host: &str, name: &str, strength: Strength) -> Vec<&PlayVar> {
+        // connections ask for these on every host, and no play counts for them
+        if name.starts_with("ansible_") {
+            return Vec::new();
+        }
+        let (host, (_, groups)) = self.hosts.get_key_value(host).expect("a host of this scope");
+        let names = groups.iter().map(String::as_str).chain([name_in_plays(host)]);
+        self.plays.get_or_init(|| PlayVars::of(&self.project)).of_host(name, strength, names).collect()
+    }
+
+    /// The values that plays and roles give a var which the inventory lacks.
+    pub(crate) fn instead_of_unset(&self, host: &str, name: &str) -> Vec<&PlayVar> {
+        let overrides = self.set_by_plays(host, name, Strength::Override);
+        [overrides, self.set_by_plays(host, name, Strength::Default)].concat()
     }
 
     /// A setting of `ansible.cfg`, by the name of its var. It is only for hosts that Ansible's sources list.
@@ -102,6 +145,11 @@ impl AnsibleScope {
     pub(super) fn decrypt(&self, text: &str, need: DecryptionNeed) -> Result<String, VaultError> {
         (self.decrypt)(&self.project.vault(), text, need)
     }
+}
+
+/// Ansible calls the controller `localhost`.
+pub(super) fn name_in_plays(host: &str) -> &str {
+    if host == CONTROLLER { "localhost" } else { host }
 }
 
 /// From the weakest to the strongest: groups in the sources, `group_vars/all`, other `group_vars`, the host in the
@@ -177,14 +225,17 @@ impl HostScope {
         Ok((Some(resolved.named(scope, name, &written)), resolved.pieces))
     }
 
+    /// The strongest file of `host_vars` that is encrypted and may set one of these vars.
+    pub fn closed_host_file(&self, names: &[&str]) -> Option<Span> {
+        let mut closed = names.iter().filter_map(|name| self.scope.written(&self.host, name, None).ok()?.closed);
+        closed.find(|file| self.scope.host_files.contains(file))
+    }
+
     pub fn plain_layers(&self) -> impl Iterator<Item = &Arc<Layer>> {
         self.scope.hosts[&self.host].0.iter().filter_map(Content::plain)
     }
 
     pub fn encrypted_files(&self) -> impl Iterator<Item = Span> {
-        self.scope.hosts[&self.host].0.iter().filter_map(|content| match content {
-            Content::Encrypted(file) => Some(file.header),
-            Content::Plain(_) => None,
-        })
+        self.scope.hosts[&self.host].0.iter().filter_map(Content::encrypted)
     }
 }

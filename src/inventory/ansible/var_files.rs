@@ -43,6 +43,11 @@ impl Content {
     pub(super) fn plain(&self) -> Option<&Arc<Layer>> {
         if let Self::Plain(layer) = self { Some(layer) } else { None }
     }
+
+    /// The first line of an encrypted file.
+    pub(super) fn encrypted(&self) -> Option<Span> {
+        if let Self::Encrypted(file) = self { Some(file.header) } else { None }
+    }
 }
 
 pub(super) struct EncryptedFile {
@@ -53,11 +58,6 @@ pub(super) struct EncryptedFile {
 }
 
 impl EncryptedFile {
-    /// Its vars, if it was decrypted.
-    pub(super) fn opened(&self) -> Option<&Arc<Layer>> {
-        self.vars.get()
-    }
-
     /// Its vars. It is decrypted the first time.
     pub(super) fn open(
         &self,

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 
 use super::{Builder, Draft, GroupDraft};
 use crate::ansible::connection::{AnsibleConnection, LOGIN_VARS};
-use crate::ansible::scope::HostScope;
+use crate::ansible::scope::{CONTROLLER, HostScope};
 use crate::connect;
 use crate::layers::{self, Layer, Setting, Words};
 use crate::model::{ConnectSettings, Group, Host, HostDetails, HostName, Inventory, Via, is_address, is_name};
@@ -42,7 +42,24 @@ impl Builder<'_> {
         self.check_addresses(&hosts);
         find_aliases(&mut hosts);
         let groups = self.groups.iter().map(|(name, draft)| (name.clone(), self.group(name, draft))).collect();
-        Inventory { name: name.to_owned(), hosts, groups }
+        Inventory { name: name.to_owned(), hosts, groups, controller: Some(self.controller()) }
+    }
+
+    /// This machine. It is in no group, so it has the vars at the top, and those of Ansible's `all`.
+    fn controller(&self) -> Host {
+        let scope = |scope| HostScope { scope: Arc::clone(scope), host: CONTROLLER.to_owned() };
+        let ansible = self.ansible.as_ref().map(scope);
+        Host {
+            name: HostName::controller(),
+            span: Span::NOWHERE,
+            address: "127.0.0.1".to_owned(),
+            user: None,
+            port: None,
+            connect: ConnectSettings { via: Via::Local, ..ConnectSettings::default() },
+            groups: Vec::new(),
+            vars: HostVars { defaults: Some(Arc::clone(&self.vars)), ansible, ..HostVars::default() },
+            details: HostDetails::default(),
+        }
     }
 
     fn group(&self, name: &str, draft: &GroupDraft) -> Group {
@@ -74,7 +91,7 @@ impl Builder<'_> {
             own.contains_key(key) || beside.contains_key(key) || key != "via" && self.connect.contains_key(key)
         };
         let unusable = connection.unusable.into_iter().filter(|(key, _)| !is_set(key)).map(|(_, why)| why).collect();
-        let login_vars = LOGIN_VARS.into_iter().filter(|(key, _)| !is_set(key)).flat_map(|(_, vars)| vars).collect();
+        let login_vars = LOGIN_VARS.into_iter().filter(|(key, _)| !is_set(key)).collect();
         let mut details = HostDetails { unusable, ignored: connection.ignored, login_vars, ..HostDetails::default() };
         let mut settings = draft.base(&self.connect, connection.settings);
         settings.extend(own);

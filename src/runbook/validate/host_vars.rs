@@ -15,7 +15,7 @@ impl Check<'_> {
     pub(super) fn host_vars(&self, inventory: &Inventory) {
         let declared = &self.known.runbook().vars;
         let mut seen = HashSet::new();
-        for host in inventory.hosts() {
+        for host in inventory.with_controller() {
             let trees = declared.keys().filter_map(|name| Some((name.as_str(), host.vars.value(name)?)));
             let trees: IndexMap<&str, _> = trees.collect();
             if trees.values().all(|tree| seen.contains(&tree.span)) {

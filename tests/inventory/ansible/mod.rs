@@ -2,6 +2,7 @@
 
 mod compare;
 mod generate;
+mod playbooks;
 mod project;
 mod vault;
 mod verbs;

@@ -76,17 +76,21 @@ steps: [ { id: a, hosts: away, reach: later, env: { T: "{{vars.token}}" }, run: 
 }
 
 #[test]
-fn nothing_is_decrypted_that_no_runbook_needs() {
+fn nothing_is_decrypted_before_a_plan_is_made() {
     let Some(tree) = project() else { return };
     runbook(&tree, "here", "plain: { type: string }, other: { type: int, default: 1 }", "id");
-    for verb in ["hosts", "hosts here", "hosts --convert", "plan t/r", "check", "run t/r"] {
+    for verb in ["hosts", "hosts here", "hosts --convert", "show t/r"] {
         has(&tree.run(0, verb), &[]);
     }
     runbook(&tree, "here", "inline: { type: secret }", "id");
     assert!(!tree.run(0, "validate -i hosts").contains("Vault"));
+    assert_eq!(asked(&tree), 0);
     runbook(&tree, "here", "inline: { type: string }", "id");
     has(&tree.run(3, "plan t/r"), &["host_vars/here:2:", "declare it with `type: secret`"]);
-    assert_eq!(asked(&tree), 0);
+    runbook(&tree, "here", "plain: { type: string }, other: { type: int, default: 1 }", "id");
+    for verb in ["check", "run t/r"] {
+        has(&tree.run(0, verb), &[]);
+    }
 }
 
 #[test]
@@ -101,19 +105,18 @@ fn a_default_counts_if_no_encrypted_file_has_the_var_and_only_a_secret_gets_one_
 #[test]
 fn an_opened_file_shows_which_clear_values_are_wrong() {
     let Some(tree) = project() else { return };
-    tree.write("group_vars/all/z.yml", "{ size: 2, same: 5, ansible_user: other }\n");
+    tree.write("group_vars/all/z.yml", "{ size: 2, same: 5, only: 2, ansible_user: other }\n");
     let encrypted = tree.program("/usr/bin/ansible-vault", &["encrypt", "group_vars/all/z.yml"]).capture();
     assert_eq!(encrypted.code, Some(0), "{encrypted:?}");
     tree.write("group_vars/all/a.yml", "{ size: 1, same: 5, derived: '{{ size }}' }\n");
-    // only the second host needs a file
-    tree.write("hosts", "a token=its-own\nb size=3\n");
-    runbook(&tree, "all", "same: { type: int }, token: { type: secret }", "id");
-    has(&tree.run(0, "plan t/r"), &["z.yml:1:", "changes `ansible_user` of `a`, which refloat does not follow"]);
-    tree.write("own.yaml", "connect: { user: third }\n");
-    assert!(!tree.run(0, "plan t/r -i hosts -i own.yaml").contains("ansible_user"));
-    for var in ["size", "derived"] {
-        runbook(&tree, "all", &format!("{var}: {{ type: int }}, token: {{ type: secret }}"), "id");
-        has(&tree.run(3, "plan t/r"), &[&format!("cannot use `{var}` of `a`: it is encrypted")]);
+    tree.write("hosts", "a\n");
+    runbook(&tree, "all", "same: { type: int }", "echo {{vars.same}}");
+    has(&tree.run(3, "plan t/r"), &["z.yml:1:", "cannot connect to `a`: this encrypted file sets `ansible_user`"]);
+    tree.write("own.yaml", "hosts: { a: { connect: { user: third } } }\n");
+    has(&tree.run(0, "plan t/r -i hosts -i own.yaml"), &["echo 5"]);
+    for var in ["size", "derived", "only"] {
+        runbook(&tree, "all", &format!("{var}: {{ type: int, default: 1 }}"), "id");
+        has(&tree.run(3, "plan t/r -i hosts -i own.yaml"), &[&format!("cannot use `{var}` of `a`: it is encrypted")]);
     }
 }
 
@@ -137,9 +140,8 @@ fn a_password_that_is_wrong_or_missing_is_named_and_can_be_typed() {
     terminal.types("open-sesame");
     let (code, screen) = terminal.end();
     assert!(code == Some(0) && !screen.contains("sesame"), "{screen}");
-    // it can do without this one
     runbook(&tree, "here", "token: { type: secret, optional: true }", "id");
-    has(&tree.run(0, "plan t/r"), &["cannot tell whether this encrypted file sets the secret `token`"]);
+    has(&tree.run(3, "plan t/r"), &["cannot use `token` of `here`: it may be in this file"]);
 }
 
 #[test]
@@ -155,7 +157,7 @@ fn no_other_value_stands_in_for_an_encrypted_one() {
     let elsewhere = tree.line("resume --retry-failed").current_dir(tree.path("other")).capture();
     elsewhere.is(3, "start refloat in the folder where the plan was made");
     tree.write("password.sh", "#!/bin/sh\necho wrong\n");
-    has(&tree.run(3, "plan t/r"), &["cannot tell whether this encrypted file sets the secret `token`"]);
+    has(&tree.run(3, "plan t/r"), &["cannot use `token` of `here`: it may be in this file"]);
     tree.write("ansible.cfg", "[defaults]\ninventory = hosts\n");
     has(&tree.run(3, "resume --retry-failed"), &["no Vault password is set"]);
     tree.write("ansible.cfg", "[defaults]\ninventory = hosts\nvault_identity_list = prod@password.sh\n");

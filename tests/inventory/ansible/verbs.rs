@@ -89,8 +89,41 @@ fn an_encrypted_file_is_named_when_a_value_may_be_in_it() {
     assert!(!tree.run(0, "plan t/r -i hosts").contains("vault"));
     runbook(&tree, "a", "q: { type: int }", "id");
     has(&tree.run(3, "plan t/r -i hosts"), &["hosts:1:", "all/vault:1:", "`r` may be in a file"]);
-    runbook(&tree, "a", "s: { type: int, default: 1 }", "id");
-    has(&tree.run(0, "plan t/r -i hosts"), &["all/vault:1:", "such as `s`"]);
+    tree.write("group_vars/all/a.yml", "clear: 1\n");
+    tree.write("more.yaml", "groups: { settled: { hosts: \"*\", vars: { s: 2, clear: 2 } } }\n");
+    for var in ["s", "clear"] {
+        runbook(&tree, "a", &format!("{var}: {{ type: int, default: 1 }}"), "id");
+        has(&tree.run(3, "plan t/r -i hosts"), &["all/vault:1:", &format!("cannot use `{var}` of `a`"), "settled"]);
+        tree.run(0, "plan t/r -i hosts -i more.yaml");
+    }
+    // it asks the hosts for what the inventory does not say
+    tree.run(0, "plan consul/rolling-restart -i hosts -p servers=a");
+}
+
+#[test]
+fn a_host_is_refused_if_its_address_or_key_would_be_dropped() {
+    let tree =
+        Tree::new("@@ hosts\na\nb ansible_private_key=hunter2\nc\n@@ host_vars/a\n$ANSIBLE_VAULT;1.1;AES256\n61");
+    tree.write("more.yaml", "hosts: { a: { address: a.invalid }, b: { connect: { identity: key } } }\n");
+    for (host, why) in [("a", "may set its address"), ("b", "`ansible_private_key` is not supported")] {
+        runbook(&tree, host, "", "id");
+        has(&tree.run(3, "plan t/r -i hosts"), &[why]);
+        tree.run(0, "plan t/r -i hosts -i more.yaml");
+    }
+    runbook(&tree, "c", "", "id");
+    tree.run(0, "plan t/r -i hosts");
+}
+
+#[test]
+fn what_ansible_has_masked_is_refused() {
+    let list = r#"{"db": {"hosts": ["a"]}, "_meta": {"hostvars": {"a": {"mode": "x-$REDACTED$", "size": 1}}}}"#;
+    let tree = Tree::new(&format!("@@ list.json\n{list}"));
+    runbook(&tree, "db", "size: { type: int }", "id");
+    tree.run(0, "plan t/r -i list.json");
+    runbook(&tree, "db", "mode: { type: string }", "id");
+    has(&tree.run(3, "plan t/r -i list.json"), &["cannot use `mode` of `a`: Ansible has masked it"]);
+    tree.write("list.json", &list.replace("size", "$REDACTED$_size"));
+    has(&tree.run(3, "hosts -i list.json"), &["masked a part of this name"]);
 }
 
 #[test]

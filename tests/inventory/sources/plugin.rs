@@ -94,3 +94,19 @@ fn a_plugin_works_with_every_verb() {
     let Some(site) = site() else { return };
     site.works_with_every_verb(CONFIG, CONFIG, || site.write("api", "a"));
 }
+
+#[test]
+fn the_answer_is_not_taken_from_what_ansible_prints() {
+    // as ansible-core 2.22, which masks only what it prints
+    const MASKING: &str = r#"#!/bin/sh
+while [ $# -gt 1 ] && [ "$1" != --output ]; do shift; done
+list() { echo "{\"db\": {\"hosts\": [\"a\"], \"vars\": {\"ansible_host\": \"$1.invalid\"}}}"; }
+if [ "$1" = --output ]; then list postgres >"$2"; else list '$REDACTED$'; fi
+"#;
+    let mut site = Site::new();
+    site.write("bin/ansible-inventory", MASKING);
+    site.mode("bin/ansible-inventory", 0o755);
+    site.set("PATH", &format!("{}:/usr/bin:/bin", site.path("bin").display()));
+    site.write(CONFIG, "plugin: rack\n");
+    assert_eq!(site.hosts(CONFIG, &["address"]), ["postgres.invalid"]);
+}

@@ -46,7 +46,13 @@ impl PortableInventory {
         let mut connect: Maps<'_> =
             hosts.iter().map(|host| (&host.name, this.connect(host, ssh_config(host)))).collect();
         let all: Vec<&HostName> = vars.keys().copied().collect();
-        let (all_vars, all_connect) = (shared(&mut vars, &all), shared(&mut connect, &all));
+        let all_connect = shared(&mut connect, &all);
+        // the controller gets the vars at the top, so no others may stand there
+        let controller = inventory.host_or_controller(HostName::CONTROLLER);
+        let all_vars = controller.map(|host| this.vars(host, &is_secret, &mut last)).unwrap_or_default();
+        for own in vars.values_mut() {
+            own.retain(|name, value| all_vars.get(name) != Some(value));
+        }
         let (mut largest_first, odd): (Vec<_>, Vec<_>) =
             inventory.groups().partition(|group| is_allowed(&group.name) && inventory.host(&group.name).is_none());
         for group in odd {
@@ -115,7 +121,10 @@ impl PortableInventory {
                     self.note("Replace each {{not_converted}} in the inventory that a runbook needs: it was Jinja or encrypted.");
                 }
                 (Some(true), value) => {
-                    self.secrets.entry(name.to_owned()).or_default().push(host.name.to_string());
+                    let hosts = self.secrets.entry(name.to_owned()).or_default();
+                    if !host.name.is_controller() {
+                        hosts.push(host.name.to_string());
+                    }
                     self.values.extend(value.ok().and_then(|tree| Value::as_written(&tree).to_text()));
                 }
                 (None, Ok(_)) => drop(self.unread.insert(name.to_owned())),
@@ -227,7 +236,7 @@ groups: { all_db: { children: db }, db: { hosts: "db-*", vars: { slots: [ 1, "2"
         let before = load(WRITTEN);
         let written = portable(&before);
         assert_eq!(written.secrets["token"], ["db-1", "db-2", "pod"]);
-        assert_eq!(written.values, ["s3cret"; 3]);
+        assert_eq!(written.values, ["s3cret"; 4]);
         assert_eq!(Vec::from_iter(&written.unread), ["rack"]);
         assert!(!written.text.contains("s3cret") && !written.text.contains("rack"), "{}", written.text);
         let after = load(&written.text);
@@ -244,6 +253,8 @@ groups: { all_db: { children: db }, db: { hosts: "db-*", vars: { slots: [ 1, "2"
             };
             assert_eq!(vars(after), vars(before), "{}", written.text);
         }
+        let of_controller = after.host_or_controller("controller").and_then(|host| host.vars.value("data_dir"));
+        assert_eq!(of_controller.as_deref().and_then(|tree| tree.text()), Some("/srv/{{host.name}}"));
         let members = |inventory: &Inventory| -> Vec<_> {
             inventory.groups().map(|group| (group.name.value.clone(), group.hosts.clone())).collect()
         };
