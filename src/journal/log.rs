@@ -182,7 +182,8 @@ impl RunLog {
         millis: u64,
     ) -> Result<Event, JournalError> {
         let UnitOutputs { values: outputs, unknown, spellings, whole, untouched, private } = outputs.into();
-        let ended = EventKind::UnitEnded { key, outcome, outputs, unknown, spellings, whole, untouched, private, millis };
+        let ended =
+            EventKind::UnitEnded { key, outcome, outputs, unknown, spellings, whole, untouched, private, millis };
         let mut events = self.record(vec![ended]).await?;
         Ok(events.remove(0))
     }

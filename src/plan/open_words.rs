@@ -51,6 +51,7 @@ fn add(words: &mut OpenWords, value: &Value) {
         Value::Map(map) => map.values().for_each(|item| add(words, item)),
         Value::Str(text) => words.add(text),
         Value::Int(_) | Value::Float(_) => words.add(&value.to_json().to_string()),
+        Value::Spelled(number) => words.add(number.written()),
         _ => {}
     }
 }

@@ -12,7 +12,10 @@ pub fn masked_event(event: &Event) -> Cow<'_, Event> {
     }
     let mut shown = event.clone();
     match &mut shown.kind {
-        EventKind::UnitEnded { outputs, private, .. } => *outputs = masked_outputs(outputs, private),
+        EventKind::UnitEnded { outputs, spellings, private, .. } => {
+            *outputs = masked_outputs(outputs, private);
+            spellings.retain(|place, _| outputs.as_value().pointer(place).is_some_and(serde_json::Value::is_number));
+        }
         EventKind::LogMatched { line, .. } => *line = masked_line(line),
         _ => {}
     }
