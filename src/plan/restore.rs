@@ -15,7 +15,7 @@ use refloat_text::{Node, Sp, Tree};
 
 use super::external_values::{external_value, of_vars};
 use super::params::listed;
-use super::stored::VERSIONS;
+use super::stored::{STRICT_SINCE, VERSIONS};
 use super::stored_hosts::StoredHost;
 use super::{OperatorInputs, Plan, StoredPlan};
 
@@ -76,7 +76,10 @@ pub fn restore(
         Some((path.clone(), self::params(book, kept, given, diags)))
     };
     let parts = stored.part_params.iter().filter_map(part_params).collect();
-    let runbook = runbook.with_params(&params, &parts, sources, diags);
+    let mut runbook = runbook.with_params(&params, &parts, sources, diags);
+    if stored.version < STRICT_SINCE {
+        runbook = runbook.without_inheritance();
+    }
     let kept = stored.vars.iter().flat_map(|(book, vars)| {
         vars.iter().map(|(name, kept)| ((book.clone(), name.clone()), Value::from_json(kept)))
     });

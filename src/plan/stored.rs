@@ -22,9 +22,9 @@ use super::params::Resolved;
 use super::stored_hosts::{StoredHost, Values};
 
 /// The supported format versions. Each has what older releases would ignore: 3 has `shared`, 4 has `hooks`, and 5 has
-/// [`ShellRules::Strict`].
+/// [`ShellRules::Strict`] and a `use` that inherits.
 pub(super) const VERSIONS: [u32; 4] = [2, 3, 4, STRICT_SINCE];
-const STRICT_SINCE: u32 = 5;
+pub(super) const STRICT_SINCE: u32 = 5;
 
 /// The serialized form of a plan. Secrets appear only as references.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
