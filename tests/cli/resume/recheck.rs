@@ -38,11 +38,17 @@ fn answer(said: &CommandOutput) -> String {
     format!("--confirm {}", rest.split('\'').next().unwrap_or_default())
 }
 
-/// Runs up to the step `halts`, with a yes to a question, and lets a resume pass that step. Returns the yes.
+/// Starts a run that fails after a yes to its question. Returns the yes, and what the run has said.
+fn fails(env: &TestEnv) -> (String, CommandOutput) {
+    let yes = format!(" {}", answer(&env.ends(4, RUN)));
+    let said = env.ends(1, &format!("{RUN}{yes}"));
+    (yes, said)
+}
+
+/// Runs up to the step `halts`, and lets a resume pass that step. Returns the yes.
 fn halt(env: &TestEnv) -> String {
-    let asks = env.read("r.yaml").contains("id: agree");
-    let yes = if asks { format!(" {}", answer(&env.ends(4, RUN))) } else { String::new() };
-    env.ends(1, &format!("{RUN}{yes}")).is(1, "halts");
+    let (yes, said) = fails(env);
+    said.is(1, "halts");
     env.write("go", "");
     yes
 }
@@ -202,7 +208,7 @@ fn rest_of_a_loop_is_guarded() {
     let delete = "{ id: delete, for_each: [ one, data ], run: 'rm HERE/{{item}}; [ -e HERE/go ]', undo: none }";
     let env = env(&[HEALTHY, delete]);
     env.write("one", "");
-    env.ends(1, RUN);
+    fails(&env);
     env.write("go", "");
     env.write("one", "");
     remove(&env, "healthy");
@@ -248,7 +254,7 @@ fn backup_of_a_stored_restore_is_made_again() {
     let replace =
         "{ id: replace, run: 'rm HERE/go HERE/data', undo: none, no_return: { path: 'HERE/copy-{{run.id}}' } }";
     let env = env(&[HEALTHY, save, replace]);
-    env.ends(1, RUN);
+    fails(&env);
     env.write("go", "");
     env.write("data", "new");
     env.ends(0, "resume --retry-failed");
@@ -354,7 +360,7 @@ fn guard_is_judged_after_an_open_question() {
 
 #[test]
 fn guard_broken_before_the_question_asks_nothing() {
-    let env = env(&[HEALTHY, "{ id: breaks, run: rm HERE/healthy, undo: none }", AGREE, WIPE]);
+    let env = env(&[HEALTHY, "{ id: breaks, still: [ healthy ], run: rm HERE/healthy, undo: none }", AGREE, WIPE]);
     let mut run = asking(&env);
     run.types("yes");
     let (code, screen) = run.end();
