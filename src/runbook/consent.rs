@@ -1,20 +1,12 @@
 //! Decides which changes of a destructive runbook need a person's yes before them.
 
-use super::{Gate, GateInput, RiskLevel, Runbook, Step, StepBody};
+use super::{RiskLevel, Runbook, Step, StepBody};
 use refloat_base::hooks::is_hook;
 
 impl Step {
-    /// Whether it is a gate that only a person opens. A default would answer by itself.
-    pub fn takes_consent(&self) -> bool {
-        match &self.body {
-            StepBody::Gate(Gate { wants: GateInput::Answer { default, .. }, .. }) => default.is_none(),
-            body => matches!(body, StepBody::Gate(_)),
-        }
-    }
-
     /// Whether each run that comes to it asks a person.
     pub fn always_asks(&self) -> bool {
-        self.takes_consent() && self.when.is_empty() && matches!(&self.body, StepBody::Gate(gate) if !gate.optional)
+        self.when.is_empty() && matches!(&self.body, StepBody::Gate(gate) if !gate.optional)
     }
 }
 

@@ -5,19 +5,16 @@ use crate::run::Run;
 use crate::walk::halt::{Halt, RunStop, StopKind};
 use crate::walk::place::WalkPosition;
 use crate::walk::progress::changes;
-use refloat_event::{QuestionKind, RunState};
+use refloat_event::{QuestionKind, RecordedQuestion, RunState};
 use refloat_plan::Plan;
-use refloat_runbook::{Step, StepBody};
+use refloat_runbook::Step;
 
 /// Whether a person has agreed to the run, or it is past the point at which they had to.
 fn is_agreed(plan: &Plan, state: &RunState) -> bool {
     let steps = plan.runbook.all_steps();
     let step = |path: &str| steps.iter().copied().find(|step| step.path == path);
-    let mut accepted = state.questions().iter().filter(|asked| {
-        asked.accepted().is_some() && asked.key.as_ref().is_none_or(|key| key.kind == QuestionKind::Gate)
-    });
-    let is_consent = |step: &Step| step.takes_consent() || matches!(step.body, StepBody::Action(_));
-    accepted.any(|asked| step(&asked.step).is_some_and(is_consent))
+    let is_gate = |asked: &RecordedQuestion| asked.key.as_ref().is_none_or(|key| key.kind == QuestionKind::Gate);
+    state.questions().iter().any(|asked| is_gate(asked) && asked.accepted().is_some())
         || changes(plan, state)
             .any(|unit| step(&unit.start.unit.step).is_some_and(|step| plan.runbook.needs_consent(step)))
 }
