@@ -95,6 +95,7 @@ pub const CODES: &[DiagnosticCode] = &[
     error("done-and-outputs", "`outputs` and `done_when` are used together"),
     error("duplicate-host", "a host is defined twice"),
     error("duplicate-key", "a key is defined twice"),
+    warning("empty-group", "a change or a gate has only an empty group, so a run would be refused"),
     error("empty-text", "the file is empty"),
     error("empty-value", "a key that limits or checks a step has no value"),
     mistake("env-conflict", "a used runbook has its own value for a variable of its caller's `env`"),

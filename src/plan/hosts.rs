@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use indexmap::{IndexMap, IndexSet};
 
 use refloat_action::guard::{Guard, GuardKind};
-use refloat_base::diag::Diagnostic;
+use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Span;
 use refloat_inventory::{HostName, Inventory, Selector, Via};
 use refloat_runbook::{HOSTS, LogName, RiskLevel, Runbook, Step, StepBody, UseStep, Wait};
@@ -14,6 +14,7 @@ use refloat_text::Sp;
 
 use super::limit::{self, HostLimit};
 use super::model::Plan;
+use super::nobody;
 use super::params::Static;
 use super::part::default_hosts;
 
@@ -60,16 +61,28 @@ pub(super) fn found(
     walk.found()
 }
 
-/// Whether a runbook refers to hosts other than the controller.
-pub fn needs_inventory(runbook: &Runbook) -> bool {
-    let (none, limit) = (Inventory::default(), HostLimit::default());
-    let mut walk = Walk::new(&none, IndexMap::new(), Some(&limit));
+/// The same before params are set. A selector that needs one has no hosts.
+fn found_without_params(runbook: &Runbook, inventory: &Inventory) -> Found {
+    let limit = HostLimit::default();
+    let mut walk = Walk::new(inventory, IndexMap::new(), Some(&limit));
     for (name, target) in &runbook.targets {
         let hosts = walk.resolve(&target.selector);
         walk.targets.insert(name.clone(), hosts);
     }
     runbook.steps.iter().for_each(|step| walk.step(step));
-    walk.found.names_nobody || runbook.params.values().any(|param| param.limits.kind.value.is_target())
+    walk.found
+}
+
+/// Whether a runbook refers to hosts other than the controller.
+pub fn needs_inventory(runbook: &Runbook) -> bool {
+    found_without_params(runbook, &Inventory::default()).names_nobody
+        || runbook.params.values().any(|param| param.limits.kind.value.is_target())
+}
+
+/// Reports what the inventory alone shows to be wrong with the hosts of the steps.
+pub fn check_hosts(runbook: &Runbook, inventory: &Inventory, diags: &Diagnostics) {
+    found_without_params(runbook, inventory).mistakes.into_iter().for_each(|mistake| diags.push(mistake));
+    nobody::warn_of_empty_groups(&runbook.steps, runbook, inventory, diags);
 }
 
 /// The hosts that these steps' guards and probes query, not counting the steps' own `hosts`. `targets` must include

@@ -42,7 +42,7 @@ pub use at_gate::AtGate;
 pub use build::{build, check};
 pub use describe::describe;
 pub use drift::{CurrentSources, Drift, drift};
-pub use hosts::{asked_by, limit_without, needs_inventory, touched};
+pub use hosts::{asked_by, check_hosts, limit_without, needs_inventory, touched};
 pub use items::NoItems;
 pub use limit::HostLimit;
 pub use model::{OperatorInputs, Plan, SecretFetcher};

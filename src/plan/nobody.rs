@@ -1,8 +1,9 @@
 //! Finds guards that would ask no host, and changes that would reach none. Both refuse a run, unless the runbook allows none.
 
 use refloat_action::guard::GuardKind;
-use refloat_inventory::Selector;
-use refloat_runbook::{HOSTS, Step, StepBody};
+use refloat_base::diag::Diagnostics;
+use refloat_inventory::{Inventory, Selector};
+use refloat_runbook::{HOSTS, Runbook, Step, StepBody};
 use refloat_template::Expr;
 
 use super::RunScope;
@@ -19,6 +20,28 @@ fn vacant(hosts: &str) -> String {
 fn hosts_of(expression: &str) -> Option<&str> {
     let group = expression.trim().strip_suffix(" in host.groups").map(|name| name.trim_matches(['"', '\'']));
     group.or_else(|| Some(expression.trim().strip_prefix("targets.")?.split_once(".all(")?.0))
+}
+
+/// The empty group that is all of a selector, by its own name or by that of a target.
+fn empty_group<'a>(selector: &'a Selector, book: &'a Runbook, inventory: &Inventory) -> Option<&'a str> {
+    let name = selector.single_name().filter(|name| !book.params.contains_key(*name))?;
+    match book.targets.get(name) {
+        Some(target) if target.selector.single_name() != Some(name) => empty_group(&target.selector, book, inventory),
+        _ => inventory.group(name)?.hosts.is_empty().then_some(name),
+    }
+}
+
+/// Only warnings, since the group may have hosts by the time of the run.
+pub(super) fn warn_of_empty_groups(steps: &[Step], book: &Runbook, inventory: &Inventory, diags: &Diagnostics) {
+    for step in steps.iter().filter(|step| step.when.is_empty() && step.must_not_be_dropped()) {
+        if let Some(group) = step.hosts.as_ref().and_then(|hosts| empty_group(hosts, book, inventory)) {
+            diags
+                .warning("empty-group", step.id.span, format!("`{group}` has no hosts, so a run would be refused"))
+                .help("if it may be empty, choose its hosts with `pick` and `at_least: 0`");
+        } else if let StepBody::Group(members) = &step.body {
+            warn_of_empty_groups(members, book, inventory, diags);
+        }
+    }
 }
 
 impl RunScope {
@@ -44,7 +67,7 @@ impl RunScope {
         if !step.must_not_be_dropped() || matches!(condition(step, None, self), Condition::Fails(_)) {
             return None;
         }
-        let mut selectors = step.hosts.iter().chain(&step.flow.run_on);
+        let mut selectors = step.hosts.iter().filter(|hosts| !self.is_rest_of_some(hosts)).chain(&step.flow.run_on);
         let empty = selectors.find(|hosts| self.nobody(hosts).is_some()).map(Selector::text);
         if let Some(name) = empty.or_else(|| self.empty_name(step).map(str::to_owned)) {
             return Some(format!(
@@ -55,6 +78,19 @@ impl RunScope {
         let all = self.resolve(hosts).ok()?;
         let is_cut = !all.is_empty() && !all.iter().any(|host| self.plan().limit.admits(host));
         is_cut.then(|| format!("--limit leaves out all of `{}`, so this step would be left out", hosts.text()))
+    }
+
+    /// Whether a selector takes positions in a name that has hosts, as `web[1:]` does after a canary. One host leaves no rest.
+    fn is_rest_of_some(&self, selector: &Selector) -> bool {
+        match (selector.positions_in(), selector.single_name()) {
+            (Some(name), _) => {
+                self.resolve(&Selector::named(name, selector.span())).is_ok_and(|hosts| !hosts.is_empty())
+            }
+            (None, Some(name)) => self.book().targets.get(name).is_some_and(|target| {
+                target.selector.single_name() != Some(name) && self.is_rest_of_some(&target.selector)
+            }),
+            (None, None) => false,
+        }
     }
 
     /// The empty group or target to which an expression narrows a step.

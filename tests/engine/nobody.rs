@@ -65,6 +65,7 @@ fn runbook_may_allow_no_hosts() {
         "  - { id: ask, hosts: copies, when: not empty(targets.copies), require: { path: /etc } }",
         "  - { id: ask, require: { count: { hosts: backup, path: /etc, at_least: 0 } } }",
         &format!("{pick}\n  - {{ id: act, hosts: some, link: {{ path: /a, to: b }} }}"),
+        "  - { id: act, hosts: 'pair[2:]', link: { path: /a, to: b } }",
         "  - { id: act, hosts: extra, link: { path: /a, to: b } }",
         "  - { id: act, hosts: copies, when: not empty(targets.copies), link: { path: /a, to: b } }",
     ] {

@@ -17,7 +17,7 @@ use refloat_inventory::Inventory;
 use refloat_lab::Kit;
 use refloat_lab::drill::{DrillStage, load_drill};
 use refloat_lab::test::load_test;
-use refloat_plan::unsupported;
+use refloat_plan::{check_hosts, unsupported};
 use refloat_project::{self as project, FileKind, SurveyCheck};
 use refloat_report::escape;
 use refloat_runbook::{Runbook, check_part};
@@ -79,6 +79,7 @@ pub fn run(args: &ValidateArgs, common: &CommonArgs) -> Exit {
                 }
                 if let (Some(loaded), Some(inventory)) = (loaded, &inventory) {
                     warn_of_unusable_vars(&loaded.runbook, inventory, &sources, &diags);
+                    check_hosts(&loaded.runbook, inventory, &diags);
                 }
                 project::warn_of_old_copy(&project::find(file, ".yaml"), &mut sources, &diags);
             }
