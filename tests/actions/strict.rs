@@ -66,6 +66,8 @@ fn pipe_fails_with_any_member_but_not_by_sigpipe() {
             ("cat missing | gzip >backup; echo on", "!"),
             ("echo a | cat missing | sort", "!"),
             ("n=$(cat missing | wc -l); echo $n", "!"),
+            ("n=$(grep a /dev/null | wc -l); echo $n", "0"),
+            ("n=$(grep a missing | wc -l); echo $n", "!"),
             ("n=`cat missing | wc -l`; echo $n", "!"),
             ("f() { cat missing | sort; echo no; }; f", "!"),
             ("{ cat missing; echo no; } | cat; echo on", "!"),

@@ -61,6 +61,9 @@ fn programs(words: &[ShellWord]) -> (Vec<String>, bool) {
         } else if own > 0 {
             own -= 1;
             continue;
+        } else if word.parse::<u8>().is_ok() {
+            // the lexer takes the 2 of `2>&1` for a word
+            continue;
         } else if word.is_empty() || !word.chars().all(|c| c.is_alphanumeric() || "_-./+".contains(c)) {
             return (names, true);
         }

@@ -28,9 +28,6 @@ refloat_expanded() { set "$refloat_e"; [ "$refloat_code" != 0 ] && [ "$refloat_e
 /// Ends the report of a failure after which the script's exit code means nothing, whatever it is.
 const HIDDEN: &str = ", so the script has no result";
 
-/// The exit code of curl when its reader has gone. It ignores SIGPIPE.
-const CURL_CANNOT_WRITE: &str = "23";
-
 /// A script in which `-e` sees every failure that its author has not asked for.
 #[derive(Debug)]
 pub struct StrictScript {
@@ -144,6 +141,17 @@ fn report(what: &str, place: Place, is_hidden: bool) -> String {
     format!("\"a command {what} failed with exit %s{}\"", if is_hidden { HIDDEN } else { "" })
 }
 
+/// An exit code of a pipe's writer that is no failure, given its reader; empty if there is none.
+fn harmless_code(writer: &Member, reader: &Member) -> &'static str {
+    match (writer.program(), reader.program()) {
+        // curl ignores SIGPIPE, and exits when its reader has gone
+        ("curl", "grep" | "head") => "23",
+        // a search that finds nothing has a right count
+        (_, "wc") if writer.searches() => "1",
+        _ => "",
+    }
+}
+
 impl Rewriter<'_> {
     fn insert(&mut self, at: usize, text: impl Into<String>) {
         self.edits.push((at..at, text.into()));
@@ -241,8 +249,7 @@ impl Rewriter<'_> {
             if is_wrapped {
                 let quiet = Place { may_be_handled: place.may_be_handled || asks, ..place };
                 let said = report("in a pipe", quiet, self.questions.is_condition(pipeline));
-                let stops_reading = ["grep", "head"].contains(&pipeline.members[n + 1].program());
-                let code = if member.program() == "curl" && stops_reading { CURL_CANNOT_WRITE } else { "" };
+                let code = harmless_code(member, &pipeline.members[n + 1]);
                 self.insert(member.range.end, format!(" ); refloat_piped {said} {code} )"));
             }
         }
