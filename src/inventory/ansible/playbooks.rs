@@ -69,6 +69,7 @@ impl PlayVars {
         let folders = project.playbook_folders();
         let own_roles = folders.iter().map(|folder| folder.join("roles"));
         let mut reader = Reader {
+            root: project.vault().folder,
             roles_path: own_roles.chain(project.config.roles_path.iter().cloned()).collect(),
             found: Self::default(),
             seen: HashSet::new(),
@@ -143,6 +144,8 @@ struct Play {
 }
 
 struct Reader {
+    /// The project's folder, from which messages name the files.
+    root: PathBuf,
     roles_path: Vec<PathBuf>,
     found: PlayVars,
     /// The files and roles that were read, each with the `hosts` of its play.
@@ -303,8 +306,7 @@ impl Reader {
         {
             return;
         }
-        let here = std::env::current_dir().unwrap_or_default();
-        let file = file.strip_prefix(here).unwrap_or(file).to_owned();
+        let file = file.strip_prefix(&self.root).unwrap_or(file).to_owned();
         let var = PlayVar { file, value: value.clone(), strength, pattern: Arc::clone(pattern) };
         self.found.0.entry(name.to_owned()).or_default().push(var);
     }
