@@ -485,6 +485,7 @@ fn any_json() -> impl Strategy<Value = RedactedJson> {
 fn detailed(text: Redacted) -> Reason {
     let (some, unreachable) = (Some(text.clone()), vec!["a".to_owned()]);
     Reason {
+        brief: some.clone(),
         text,
         code: Some(ReasonCode::GuardFailed),
         subject: some.clone(),

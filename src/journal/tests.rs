@@ -77,6 +77,8 @@ fn opened(name: &str) -> RunHeader {
         commit: None,
         folder: None,
         from: None,
+        skip: Vec::new(),
+        overrule: Vec::new(),
         approvers: None,
         diagnosis: None,
         locks: None,

@@ -6,16 +6,16 @@ use crate::support::{Capture as _, TestEnv};
 
 const GREET: &str = "\
 runbook: common/greet
-risk: destructive
+risk: reversible
 steps:
   - include: common/hello
   - { id: write, hosts: controller, file: { path: OUT/greeting, template: greeting.hbs } }
-  - { id: script, hosts: controller, run: { script: greet.sh, args: [ OUT/script ] } }
+  - { id: script, hosts: controller, run: { script: greet.sh, args: [ OUT/script ] }, undo: none }
 ";
 
 const OWN: &str = "\
 runbook: web/own
-risk: destructive
+risk: reversible
 steps:
   - include: common/hello
   - { id: greet, use: { runbook: common/greet } }

@@ -17,7 +17,7 @@ use crate::support::until;
 /// No step is idempotent: each adds a line.
 const COUNT: &str = "runbook: web/count
 title: Count to three
-risk: destructive
+risk: reversible
 params: { host: { type: hosts, of: web } }
 steps:
   - { id: one, hosts: host, run: 'echo {{run.id}} 1 >> ~/effects; sleep 0.2', undo: none }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::api::{answer_question, runbook};
 use super::pages::{location, page, send};
 use super::server::{Server, Team};
-use crate::support::{history, until};
+use crate::support::{Capture as _, history, until};
 
 /// Waits for the end of a job, by its path, and returns its exit code.
 fn exit(server: &Server, job: &str) -> Value {
@@ -124,7 +124,7 @@ fn duties_are_carried_out_or_closed() {
         outputs: { keep_away: '\"Block <web-2> first.\"' }";
     team.write("runbooks/web/owe.yaml", &format!("{head}\nsteps: [{}, {}]\n", late("fence"), late("wipe")));
     let server = team.serve(&[]);
-    team.ends(0, "run web/owe -i inventory.yaml -p word=a&b=c");
+    team.agreed("web/owe -i inventory.yaml -p word=a&b=c").capture().is(0, "");
     let run = server.get("vera", "/runs").json()["runs"][0]["run"].as_str().expect("an ID").to_owned();
     let html = shown(&server, "ruth", &run);
     assert!(html.contains("Carry out the pending work") && html.contains("param.word=a%26b%3Dc#start"), "{html}");

@@ -16,7 +16,7 @@ use crate::support::until;
 /// Its first step lasts as long as the file `hold` exists.
 const SLOW: &str = "runbook: web/slow
 title: Two steps
-risk: destructive
+risk: reversible
 params: { word: { type: string, default: second } }
 steps:
   - id: first

@@ -185,6 +185,19 @@ impl TestEnv {
         self.command(&line.split(' ').collect::<Vec<_>>())
     }
 
+    /// The value of `--confirm` that says yes to the question of `refloat run` with these arguments.
+    pub fn yes(&self, subject: &[&str]) -> String {
+        let plan = self.refloat(&[&["plan", "--output", "json"], subject].concat());
+        let plan: serde_json::Value = serde_json::from_str(&plan.out).unwrap_or_else(|_| panic!("no plan: {plan:?}"));
+        format!("yes@{}", plan["plan"].as_str().expect("a digest"))
+    }
+
+    /// `refloat run` with the words of this line, and a yes to the question of a destructive run.
+    pub fn agreed(&self, subject: &str) -> Command {
+        let yes = self.yes(&subject.split(' ').collect::<Vec<_>>());
+        self.line(&format!("run {subject} --confirm {yes}"))
+    }
+
     /// Runs refloat to its end.
     #[track_caller]
     pub fn refloat(&self, args: &[&str]) -> CommandOutput {

@@ -25,7 +25,11 @@ fn no_command_needs_pipefail() {
                 StepBody::Action(action) => action.invoked(),
                 _ => None,
             });
-            let probes = step.probes().into_iter().filter(|probe| !probe.in_look).filter_map(|probe| probe.invoked());
+            let probes = step
+                .probes()
+                .into_iter()
+                .filter(|probe| !probe.in_look)
+                .filter_map(refloat::action::probe::Probe::invoked);
             for command in actions.chain(probes).filter(|one| matches!(one.program, InvokedProgram::Inline(_))) {
                 let shell = command.shell_of_pipe(ShellRules::Strict, "sh", |_| None);
                 assert_eq!(shell, None, "`{}` of {} {ADVICE}", step.path, entry.name());

@@ -78,10 +78,12 @@ fn step_that_names_the_thing_excuses_it() {
 }
 
 #[test]
-fn run_trusts_what_the_check_doubts() {
+fn run_refuses_what_the_check_blocks_unless_it_is_overruled() {
     let env = project("run: HERE/tool", WRITE);
     env.line("check r.yaml -i i.yaml").capture().is(1, "`provides`");
-    env.line("run r.yaml -i i.yaml --yes").capture().is(0, "");
+    let refused = env.ends(4, "run r.yaml -i i.yaml --yes").all();
+    let step = refused.split("--overrule ").nth(1).and_then(|rest| rest.split_whitespace().next()).expect("a way on");
+    env.ends(0, &format!("run r.yaml -i i.yaml --yes --overrule {step}"));
     assert!(env.path("raft/peers.json").exists());
 }
 

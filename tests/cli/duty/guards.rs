@@ -4,9 +4,9 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
 use super::away_and_back;
-use crate::support::CommandOutput;
 use crate::support::local_run::LocalRun;
 use crate::support::terminal::Terminal;
+use crate::support::{Capture as _, CommandOutput};
 
 const RUN: [&str; 4] = ["run", "book.yaml", "-i", "inventory.yaml"];
 
@@ -20,7 +20,7 @@ fn recovered(steps: &[&str]) -> LocalRun {
     let env = away_and_back(&steps.concat());
     let book = fs::read_to_string(env.path("book.yaml")).expect("a file");
     fs::write(env.path("book.yaml"), book.replace("reversible", "destructive")).expect("a file");
-    env.refloat(&RUN).is(0, "recovered");
+    env.agreed("book.yaml -i inventory.yaml").capture().is(0, "recovered");
     env.touch("b-is-there");
     env
 }

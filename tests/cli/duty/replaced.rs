@@ -4,12 +4,12 @@ use rustix::process::Signal;
 
 use super::away_and_back;
 use crate::support::local_run::LocalRun;
-use crate::support::{CommandOutput, until};
+use crate::support::{Capture as _, CommandOutput, until};
 
 const RECOVERY: &str = "risk: destructive\nlock: [other, shop]";
 const FENCE: &str = "{ id: fence, hosts: b, reach: later, run: touch OUT/fenced, undo: none, why: a test }";
 const CHANGE: &str = "{ id: keep, hosts: b, run: touch OUT/kept, undo: [ { run: rm OUT/kept } ] }";
-const RUN: [&str; 4] = ["run", "book.yaml", "-i", "inventory.yaml"];
+const BOOK: &str = "book.yaml -i inventory.yaml";
 
 fn write(env: &LocalRun, head: &str, steps: &str) {
     let steps = steps.replace("OUT", &env.path("out").display().to_string());
@@ -18,7 +18,7 @@ fn write(env: &LocalRun, head: &str, steps: &str) {
 
 fn run(env: &LocalRun, head: &str, steps: &str) -> CommandOutput {
     write(env, head, steps);
-    env.refloat(&RUN)
+    env.agreed(BOOK).capture()
 }
 
 /// A run that owes `b` a fence, and its ID.
@@ -79,7 +79,7 @@ fn other_runs_leave_the_duty_open() {
     write(&env, RECOVERY, CHANGE);
     env.refloat(&["check", "book.yaml", "-i", "inventory.yaml"]).is(0, "");
     env.write("staging.yaml", &env.read("inventory.yaml").replace("inventory: test", "inventory: staging"));
-    env.refloat(&["run", "book.yaml", "-i", "staging.yaml"]).is(0, "");
+    env.agreed("book.yaml -i staging.yaml").capture().is(0, "");
     env.refloat(&["duty", &first]).is(0, "b/fence: done");
 }
 
@@ -102,7 +102,7 @@ fn a_later_run_that_was_killed_replaces_the_duty_too() {
     env.touch("b-is-there");
     let waits = "touch OUT/started; while [ -d OUT ] && [ ! -e OUT/go ]; do sleep 0.05; done";
     write(&env, RECOVERY, &format!("{CHANGE}, {{ id: waits, hosts: a, run: '{waits}', undo: none, why: a test }}"));
-    let going = env.spawn("run", &mut env.command(&RUN));
+    let going = env.spawn("run", &mut env.agreed(BOOK));
     until("the last step began", || env.out("started"));
     going.signal(Signal::KILL);
     going.end();

@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::support::diagnosis::{found, lose, write_runbooks};
 use crate::support::local_run::LocalRun;
 use crate::support::terminal::Terminal;
-use crate::support::{CommandOutput, until};
+use crate::support::{Capture as _, CommandOutput, until};
 
 /// Each host has one service, whose state is a file in its home.
 const SYSTEMCTL: &str = r#"#!/bin/sh
@@ -283,9 +283,9 @@ fn pause_replaces_no_fence() {
     for name in ["recover", "other"] {
         site.edit(&format!("runbooks/web/{name}.yaml"), "risk: reversible", "risk: destructive\nlock: web");
     }
-    site.recover().is(0, "");
+    site.agreed("web/recover").capture().is(0, "");
     site.write("c/back", "");
-    site.ends(0, "run web/other");
+    site.agreed("web/other").capture().is(0, "");
     assert_eq!(site.logs()[2], "disable");
     assert_eq!(site.duties(), ["c/agent.pause", "c/fence"]);
 }
@@ -395,7 +395,7 @@ fn lasting_change_holds_but_a_backup_does_not() {
     let site = Site::new(&[wipe, backup, MAY_FAIL]);
     site.edit("runbooks/web/recover.yaml", "reversible", "destructive");
     site.write("a/broken", "");
-    site.recover().is(1, "");
+    site.agreed("web/recover").capture().is(1, "");
     assert_eq!(site.duties(), ["a/agent.pause"]);
 }
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{CHANGE, LATE, MAY_FAIL, NONE, START, STOP, Site, WAITS};
 use crate::support::diagnosis::write_runbooks;
-use crate::support::{CommandOutput, until};
+use crate::support::{Capture as _, CommandOutput, until};
 
 /// A site whose runbooks lock against all logins, and whose pause keeps that of a colleague. Only root has such a lock.
 fn site(steps: &[&str]) -> Option<Site> {
@@ -51,7 +51,7 @@ impl Site {
     /// Starts `web/recover`, and ends it at `waits` with a signal, or else with a failure at `works`. Returns its ID.
     fn stop_halfway(&self, signal: Option<Signal>) -> String {
         self.write("a/broken", "");
-        let going = self.spawn("run", &mut self.line("run web/recover"));
+        let going = self.spawn("run", &mut self.agreed("web/recover"));
         until("it waits", || self.out("started"));
         if let Some(signal) = signal {
             going.signal(signal);
@@ -252,7 +252,7 @@ fn unchanged_run_replaces_no_fence() {
     for name in ["recover", "other"] {
         site.edit(&format!("runbooks/web/{name}.yaml"), "risk: reversible", "risk: destructive\nlock: web");
     }
-    site.ends(0, "run web/other");
+    site.agreed("web/other").capture().is(0, "");
     let first = site.id();
     site.stop_halfway(Some(Signal::INT));
     site.write("c/back", "");

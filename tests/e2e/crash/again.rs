@@ -8,7 +8,7 @@ use std::fs;
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Child;
-use std::sync::Mutex;
+use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
@@ -41,6 +41,7 @@ pub struct Play {
     scene: &'static Scene,
     env: TestEnv,
     homes: Vec<PathBuf>,
+    consent: OnceLock<String>,
 }
 
 /// What the program came to.
@@ -73,7 +74,7 @@ impl Play {
         let env = TestEnv::in_folder(folder).with_cwd("books").with_home().with_state().with_control();
         env.chmod("control", 0o700);
         let env = env.with_var(MARK, mark).with_var("NO_COLOR", "1");
-        let play = Self { scene, env, homes };
+        let play = Self { scene, env, homes, consent: OnceLock::new() };
         for name in ["place", "books/play"] {
             fs::create_dir_all(play.path(name)).expect("a folder");
         }
@@ -128,15 +129,31 @@ impl Play {
     }
 
     pub fn run_while(&self, point: u64, meanwhile: impl FnOnce(&mut Child)) -> Ended {
-        let (book, place) = (self.scene.books[0].0, format!("place={}", self.path("place").display()));
+        let subject = self.subject();
+        let subject: Vec<&str> = subject.iter().map(String::as_str).collect();
+        self.refloat_while(point, &[&["run"], &subject[..], &[self.consent()]].concat(), meanwhile)
+    }
+
+    fn subject(&self) -> Vec<String> {
+        let place = format!("place={}", self.path("place").display());
         let words: Vec<String> = (1..=self.scene.words).map(|n| format!("w{n}")).collect();
         let words = format!("words={}", words.join(","));
-        let line = ["run", book, "-i", "inventory.yaml", "-p", &place, "-p", &words, "--yes"];
-        self.refloat_while(point, &line, meanwhile)
+        [self.scene.books[0].0, "-i", "inventory.yaml", "-p", &place, "-p", &words].map(str::to_owned).into()
+    }
+
+    /// The option that answers the scene's questions.
+    pub fn consent(&self) -> &str {
+        self.consent.get_or_init(|| {
+            if !self.scene.books[0].1.contains("risk: destructive") {
+                return "--yes".to_owned();
+            }
+            let subject = self.subject();
+            format!("--confirm={}", self.env.yes(&subject.iter().map(String::as_str).collect::<Vec<_>>()))
+        })
     }
 
     pub fn resume(&self, point: u64) -> Ended {
-        self.refloat(point, &["resume", "--yes"])
+        self.refloat(point, &["resume", self.consent()])
     }
 
     pub fn effects(&self) -> BTreeMap<String, String> {

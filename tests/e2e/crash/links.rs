@@ -172,7 +172,7 @@ fn one(seed: u64, places: &Hosts, targets: &[Target], mark: &str) -> Result<(Vec
     let mut kills = Kills { places: stay, hosts, state, open, gap: target.millis * 3 / 2 / open, fired: Vec::new() };
     let mut ended = play.run_while(0, |child| kills.meanwhile(&play, child));
     while ended.killed && kills.open > 0 && !play.effects().is_empty() {
-        let next = play.refloat_while(0, &["resume", "--yes"], |child| kills.meanwhile(&play, child));
+        let next = play.refloat_while(0, &["resume", play.consent()], |child| kills.meanwhile(&play, child));
         if is_over(&next) {
             break;
         }
