@@ -3,7 +3,7 @@
 use refloat_transport::HostWriter;
 
 /// `writable FOLDER` exits if the user cannot write there, and `holds_more FOLDER` if no inode is free. `holds_more`
-/// and `space FOLDER` set `free`, in KiB; it is 99999 if the space is large or unknown. The `test` of BusyBox calls
+/// and `space FOLDER` set `free`, in KiB; it is 99999 if the space is large or unknown. The `test` of `BusyBox` calls
 /// everything writable for root, even a setting that the kernel only shows, so its yes does not rule out a read-only mount.
 ///
 /// `removable PATH` exits if the kernel would refuse to delete, rename or replace a path. It asks with the call for the

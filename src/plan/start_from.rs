@@ -38,13 +38,11 @@ pub struct LateStart {
 /// The path of the step with this path or ID. A step of a used runbook goes by its path.
 pub fn step_path(plan: &Plan, wanted: &str) -> Result<String, StartStepError> {
     let all = plan.runbook.all_steps();
-    match all.iter().copied().find(|step| step.path == wanted).or_else(|| plan.runbook.step(wanted)) {
-        Some(step) => Ok(step.path.clone()),
-        None => {
-            let near = nearest(wanted, all.iter().map(|step| step.path.as_str())).map(str::to_owned);
-            Err(StartStepError::NoStep { wanted: wanted.to_owned(), near })
-        }
-    }
+    let found = all.iter().copied().find(|step| step.path == wanted).or_else(|| plan.runbook.step(wanted));
+    found.map(|step| step.path.clone()).ok_or_else(|| {
+        let near = nearest(wanted, all.iter().map(|step| step.path.as_str())).map(str::to_owned);
+        StartStepError::NoStep { wanted: wanted.to_owned(), near }
+    })
 }
 
 /// Plans the start at `wanted`, a path or an ID. `skipped` are the paths of the steps that the operator leaves out.

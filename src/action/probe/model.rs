@@ -74,6 +74,7 @@ pub(crate) const KINDS: &[&str] = &[
 
 /// A read-only question.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 pub struct Probe {
     pub span: Span,
     pub kind: ProbeKind,

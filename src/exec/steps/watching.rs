@@ -605,7 +605,7 @@ pub(crate) fn groups_of<'a>(at: &WalkPosition, step: &Step, lines: impl IntoIter
 fn has_groups(step: &Step) -> bool {
     step.watch.iter().flat_map(|watch| &watch.expect).any(|entry| match &entry.pattern {
         runbook::WatchPattern::Matches(text) => text.source().contains("(?<") || text.source().contains("(?P<"),
-        _ => false,
+        runbook::WatchPattern::Line(_) => false,
     })
 }
 

@@ -38,6 +38,7 @@ use runner::DrillRunner;
 /// `refloat drill`
 #[derive(Args, Debug)]
 #[command(after_help = help_text::DRILL)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub struct DrillArgs {
     /// Drill files, runbook names or folders [default: runbooks].
     #[arg(value_name = "FILE")]
