@@ -23,12 +23,13 @@ impl Run {
     pub(crate) async fn require_consent(&self, at: &WalkPosition, step: &Step) -> Result<(), Halt> {
         // a duty and `--step` have their own questions, and a test or drill has nobody to protect
         let is_exempt = at.late || self.asking == PromptPolicy::AtEachChange || self.operator.is_simulated();
-        if is_exempt || !self.plan.runbook.needs_consent(step) {
+        let is_agreed = || self.log.with_state(|state| is_agreed(&self.plan, state));
+        if is_exempt || !self.plan.runbook.needs_consent(step) || is_agreed() {
             return Ok(());
         }
-        // parallel branches wait for one answer
+        // parallel branches wait for one answer; a backup that is made again has the turn already, and has left above
         let _turn = self.progress.rechecking.lock().await;
-        if self.log.with_state(|state| is_agreed(&self.plan, state)) {
+        if is_agreed() {
             return Ok(());
         }
         self.may_start(at, step).await?;
