@@ -13,7 +13,7 @@ use super::step::{StepOpening, StepState, UnitState};
 use super::unit::{Unit, UnitPhase};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::{RunId, UnitKey};
-use refloat_base::secret::{Redacted, RedactedJson};
+use refloat_base::secret::{Redacted, RedactedJson, masked_lines};
 
 impl RunState {
     pub fn header(&self) -> &RunHeader {
@@ -165,10 +165,10 @@ impl RunState {
     }
 
     /// Its output `keep_away`: how to keep the lost hosts away. It ends with the last of its duties.
-    pub fn keep_away(&self) -> Option<&str> {
+    pub fn keep_away(&self) -> Option<String> {
         let is_due = self.own_duties().next().is_none() || self.own_duties().any(|duty| duty.end.is_none());
         let text = self.closed()?.1.outputs.as_value().get(RunEnd::KEEP_AWAY)?.as_str()?;
-        (is_due && self.header().mode == RunMode::Run && !text.is_empty()).then_some(text)
+        (is_due && self.header().mode == RunMode::Run && !text.is_empty()).then(|| masked_lines(text))
     }
 
     /// The hosts that failed and were left behind, in order, without those that were retried since.

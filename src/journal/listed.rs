@@ -246,7 +246,7 @@ impl ListedRun {
             untouched: !state.units().any(UnitState::is_change),
             had_symptom: state.had_symptom(),
             duties: duties.collect(),
-            keep_away: state.keep_away().map(str::to_owned),
+            keep_away: state.keep_away(),
             inspects: header.outline.iter().any(|step| step.action == "inspect"),
             check: CheckResult::of(state),
         }

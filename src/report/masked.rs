@@ -1,4 +1,4 @@
-//! Masks the values that the journal keeps exact, since steps read them again, at the moment when they are shown.
+//! Masks the values that the journal keeps exact, since steps and tests read them again, at the moment when they are shown.
 
 use std::borrow::Cow;
 
@@ -7,7 +7,7 @@ use refloat_event::{Event, EventKind};
 
 /// An event as people and their programs get it.
 pub fn masked_event(event: &Event) -> Cow<'_, Event> {
-    if !matches!(event.kind, EventKind::UnitEnded { .. } | EventKind::LogMatched { .. }) {
+    if !matches!(event.kind, EventKind::UnitEnded { .. } | EventKind::LogMatched { .. } | EventKind::RunClosed(_)) {
         return Cow::Borrowed(event);
     }
     let mut shown = event.clone();
@@ -17,6 +17,7 @@ pub fn masked_event(event: &Event) -> Cow<'_, Event> {
             spellings.retain(|place, _| outputs.as_value().pointer(place).is_some_and(serde_json::Value::is_number));
         }
         EventKind::LogMatched { line, .. } => *line = masked_line(line),
+        EventKind::RunClosed(end) => end.outputs = masked_outputs(&end.outputs, &[]),
         _ => {}
     }
     Cow::Owned(shown)

@@ -11,6 +11,7 @@ use super::evidence::Evidence;
 use super::fold::LIST;
 use super::hosts::{CONTROLLER, hosts};
 use super::leftovers::past_views;
+use super::masked::masked_outputs;
 use super::milestones::{milestones, people};
 use super::run_view::{kept, kept_on, kind, run_view, status};
 use super::shown::{shown, shown_lines};
@@ -250,7 +251,7 @@ impl<'a> RunReport<'a> {
             "exit": closed.map(|closed| end_exit(self.state, closed.verdict)),
             "reason": closed.map(|closed| closed.reason.as_str()),
             "code": closed.and_then(|closed| closed.reason.code),
-            "outputs": closed.map(|closed| closed.outputs.as_value()),
+            "outputs": closed.map(|closed| masked_outputs(&closed.outputs, &[])),
             "opened": self.state.opened().rfc3339(),
             "last": self.state.last_at().rfc3339(),
             "recovery_millis": self.recovery_millis(),

@@ -8,6 +8,7 @@ use super::evidence::Evidence;
 use super::fold::LIST;
 use super::hosts::hosts;
 use super::leftovers::end_reason;
+use super::masked::masked_outputs;
 use super::style::{between, time_of_day};
 use refloat_base::health::Health;
 use refloat_base::hooks::is_hook;
@@ -52,7 +53,8 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     };
     if let Some(closed) = closed {
         (view.state, view.mark) = (end_words(state, closed.verdict), end_mark(state, closed.verdict));
-        let outputs = closed.outputs.as_value().as_object().into_iter().flatten();
+        let outputs = masked_outputs(&closed.outputs, &[]);
+        let outputs = outputs.as_value().as_object().into_iter().flatten();
         view.outputs = outputs.map(|(name, value)| NamedText::new(name, shown(value))).collect();
         view.next.extend(closed.next.iter().map(ToString::to_string));
         let refuses = state.was_undone() || state.doubtful_undos().next().is_some();
@@ -65,7 +67,7 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     if status != RunStatus::Alive && closed.is_none_or(|closed| !closed.verdict.is_good()) {
         view.kept = kept(state);
     }
-    view.next.extend(state.keep_away().map(str::to_owned));
+    view.next.extend(state.keep_away());
     view.next.extend(duty_words(state));
     view.next.extend(pause_words(state).into_iter().filter(|_| status != RunStatus::Alive));
     view

@@ -113,7 +113,7 @@ impl Summary {
             .collect();
         let evidence = fold(&evidence).into_iter().map(|line| cut(&escape(&line), width));
         // the warning is never cut, and takes no room from the commands
-        let caution = state.keep_away().map(str::to_owned);
+        let caution = state.keep_away();
         let offered = duty_words(state).filter(|_| is_folded);
         view.next.retain(|line| Some(line) != caution.as_ref() && Some(line) != offered.as_ref());
         let rows = GOOD_END + caution.as_ref().map_or(0, |text| wrap(&escape(text), width).len());

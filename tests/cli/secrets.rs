@@ -79,6 +79,20 @@ fn output_is_masked_and_steps_read_it_exactly_after_a_resume() {
 }
 
 #[test]
+fn outputs_of_a_run_are_shown_masked() {
+    let env = LocalRun::with(
+        "
+  - { id: see, hosts: a, gather: { word: { command: cat OUT/word } } }
+outputs: { password: outputs.see.word }
+",
+    );
+    env.write("out/word", PASSWORD);
+    let events = env.ends(0, "run book.yaml -i inventory.yaml --output json").out;
+    assert_masked(events.lines().last().expect("the closing event"));
+    assert_masked(&env.ends(0, "run book.yaml -i inventory.yaml").all());
+}
+
+#[test]
 fn name_of_a_secret_needs_its_type() {
     let env = LocalRun::with(" []");
     let validate = |code: i32, declared: &str, step: &str| {

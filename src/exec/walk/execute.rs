@@ -167,7 +167,7 @@ impl Run {
             reason: conclusion(&self.log),
             step: None,
             next: Vec::new(),
-            outputs: self.redactor().redact_json(outputs),
+            outputs: self.redactor().redact_data(outputs),
         }
     }
 

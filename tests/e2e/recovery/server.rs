@@ -110,8 +110,10 @@ fn reads(files: &[(&str, &str)], args: &[&str], expected: &Value) {
     env.chmod("consul", 0o755);
     let host = "hosts: { a: { address: 127.0.0.9, connect: { via: local } } }";
     env.write("i.yaml", &format!("inventory: here\n{host}\ngroups: {{ consul_servers: {{ hosts: a }} }}\n"));
+    // an output that is named `token` would be masked
     let names = expected.as_object().expect("a map").keys();
-    let outputs: Vec<String> = names.map(|name| format!("  {name}: outputs.server.{name}\n")).collect();
+    let outputs: Vec<String> =
+        names.map(|name| format!("  {name}: outputs.server.{}\n", name.replace("known_as", "token"))).collect();
     env.write("r.yaml", &format!("{READS}{}", outputs.concat()));
     let wrapper = [&ALONE[..], &["sh", "-ec", INSIDE]].concat();
     let words = [&wrapper[1..], &[TestEnv::bin(), "agent"], args].concat();
@@ -244,17 +246,17 @@ fn settings_are_read_as_consul_reads_them() {
             r#"node_id = "8F9A", data_dir = "/opt/consul/""#.to_owned(),
             json!({ "node_id": "8f9a", "data_dir": "/opt/consul", "node_name": rustix::system::uname().nodename().to_str().ok() }),
         ),
-        ("bootstrap_expect = 1".to_owned(), json!({ "bootstraps": true, "token": null })),
+        ("bootstrap_expect = 1".to_owned(), json!({ "bootstraps": true, "known_as": null })),
         (r#"data_dir = "${DATA}""#.to_owned(), json!({ "data_dir": "/var/lib/consul" })),
         ("bootstrap_expect = 3".to_owned(), json!({ "bootstraps": false })),
         (r#"server_rejoin_age_max = "12h""#.to_owned(), json!({ "rejoin_seconds": 43200 })),
         (r#"datacenter = "rome", primary_datacenter = "paris""#.to_owned(), json!({ "secondary": true })),
         (
             acl(r#"agent_recovery = "5ecre7-g1ven""#),
-            json!({ "token": "recovery", "acls_deny": true, "secondary": false }),
+            json!({ "known_as": "recovery", "acls_deny": true, "secondary": false }),
         ),
-        (acl(r#"master = "5ecre7-g1ven", agent_master = "5ecre7-g1ven""#), json!({ "token": "initial" })),
-        (acl(r#"initial_management = "5ecre7-0ther""#), json!({ "token": "other" })),
+        (acl(r#"master = "5ecre7-g1ven", agent_master = "5ecre7-g1ven""#), json!({ "known_as": "initial" })),
+        (acl(r#"initial_management = "5ecre7-0ther""#), json!({ "known_as": "other" })),
     ] {
         reads(&[("consul.hcl", &config)], &["-config-dir=conf"], &expected);
     }
