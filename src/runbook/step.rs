@@ -234,6 +234,10 @@ impl Decoder<'_> {
         let mut body = body.unwrap_or_else(|| StepBody::Group(Vec::new()));
         if let StepBody::Use(uses) = &mut body {
             uses.hosts = text::key_span(tree, "hosts");
+            // `defaults` may take a variable from this very step, for the steps after it
+            let is_own = |name: &str| tree.get("env").is_some_and(|env| env.get(name).is_some());
+            let comes_from_it = |text: &Text| super::names_in(text, "outputs").any(|step| step == id.value);
+            inner.surroundings.env.retain(|name, text| is_own(name) || !comes_from_it(text));
         }
         if let Some(outputs) = tree.get("outputs") {
             self.add_outputs(&id.value, Pick::names(outputs));

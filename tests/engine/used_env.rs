@@ -38,6 +38,17 @@ fn steps_and_their_undo_get_the_variable() {
 }
 
 #[test]
+fn variable_may_come_from_a_used_runbook() {
+    let steps = "steps: [ { id: find, use: { runbook: shop/find } }, { id: go, use: { runbook: shop/wipe } } ]";
+    let env = caller(&format!("defaults: {{ env: {{ STAGE: '{{{{outputs.find.stage}}}}' }} }}\n{steps}"), "");
+    let find = "steps: [ { id: see, hosts: a-1, gather: { it: { command: echo test } } } ]";
+    let outputs = "outputs: { stage: outputs.see.it }";
+    env.write("runbooks/shop/find.yaml", &format!("runbook: shop/find\nrisk: read-only\n{find}\n{outputs}\n"));
+    env.ends(0, RUN);
+    assert_eq!(env.read("wiped"), "test\n");
+}
+
+#[test]
 fn another_value_in_the_used_runbook_is_refused() {
     caller(DEFAULTS, "env: { STAGE: production }").ends(3, RUN).is(3, "has its own value for `STAGE`");
     caller(DEFAULTS, "env: { STAGE: staging }").ends(0, RUN);
