@@ -161,7 +161,7 @@ impl Preflight<'_> {
         let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
         let mut candidates: IndexMap<&PendingPick, IndexMap<&str, Refusal>> = IndexMap::new();
         let overruled = self.log.with_state(|state| state.header().overrule.clone());
-        for StepObstacle { of, why, unless, missing, .. } in found {
+        for StepObstacle { of, why, unless, missing, opaque } in found {
             let key =
                 (of.step.path.as_str(), of.placement.subject.as_str(), of.items.as_ref().map(|items| items.index));
             let is_done = match done.get(&key) {
@@ -175,10 +175,12 @@ impl Preflight<'_> {
             }
             let can_overrule = missing.is_some() && why.code != Some(ReasonCode::Locked);
             let refusal = Refusal { why: why.clone(), overrulable: can_overrule.then(|| of.step.path.clone()) };
+            let fetches = of.reads && of.action.is_some();
             match unless {
                 EarlierRemedy::Expected => {}
-                // a run often makes the file that it fetches
-                EarlierRemedy::Perhaps(_) if of.reads && of.action.is_some() => {}
+                // a run often makes the file that it fetches, by any program
+                EarlierRemedy::Perhaps(_) if fetches => {}
+                EarlierRemedy::No if fetches && opaque.is_some() => {}
                 // a step often installs the program that proves it
                 EarlierRemedy::Perhaps(step) if step == of.step.path => {}
                 EarlierRemedy::Perhaps(step) => drop(perhaps.insert(format!("{why}; `{step}` may change that"))),
