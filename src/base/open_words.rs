@@ -32,8 +32,13 @@ impl OpenWords {
 
     /// Joins a rendered template, whose `parts` are the author's words and a value in turn, without the hosts' values.
     pub fn join(&self, parts: &[String]) -> String {
-        let is_kept = |number: usize, part: &str| number.is_multiple_of(2) || self.covers(part);
-        parts.iter().enumerate().map(|(number, part)| if is_kept(number, part) { part } else { LEFT_OUT }).collect()
+        let shown = |(number, part): (usize, &String)| match part {
+            _ if number.is_multiple_of(2) => part.clone(),
+            // only the author's words begin at the margin, so no value can pose as a label
+            _ if self.covers(part) => part.replace('\n', "\n  "),
+            _ => LEFT_OUT.to_owned(),
+        };
+        parts.iter().enumerate().map(shown).collect()
     }
 
     /// A sentence whose parts are no longer known, without the words that are not open.

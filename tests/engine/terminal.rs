@@ -140,7 +140,9 @@ fn killed_run_never_repeats_the_command() {
             let (code, screen) = start(&env, "resume @1").end();
             assert!(code == Some(5) && screen.contains("may have run"), "{screen}");
         }
-        assert_eq!(start(&env, "resume @1 --mark it@a-1=ok").end().0, Some(0));
+        let mut marked = start(&env, "resume @1 --mark it@a-1=ok");
+        marked.answers("Type yes", "yes");
+        assert_eq!(marked.end().0, Some(0));
         assert_eq!(env.read("log"), "start a-1\nlater\n");
     }
 }
@@ -209,7 +211,7 @@ fn without_a_terminal_a_person_copies_the_command() {
     assert!(env.read("log").is_empty() && !line.contains("[secret]"), "{line}");
 
     let mut shell = Terminal::start(&mut env.program("sh", &["-c", line]));
-    shell.answers("TOKEN: ", "typed");
+    shell.answers("TOKEN? ", "typed");
     assert_eq!(shell.end().0, Some(0));
     assert_eq!(env.read("log"), "/usr it's $HOME; `id` typed it's $HOME; `id`\n");
 

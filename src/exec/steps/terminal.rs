@@ -123,7 +123,8 @@ fn task(at: &WalkPosition, step: &Step, attempt: &Attempt, command: &HostCommand
 /// The command with its user, folder and environment, for a POSIX shell. It asks for secrets, which no command line may have.
 fn to_copy(command: &HostCommand, text: &str, is_secret: impl Fn(&str) -> bool) -> String {
     let quote = |word: &str| shlex::try_quote(word).unwrap_or_default().into_owned();
-    let asks = |name: &str| format!("printf \"{name}: \"; stty -echo; read -r {name}; stty echo; echo; export {name}");
+    // after `TOKEN:`, the rest of the line would be masked
+    let asks = |name: &str| format!("printf \"{name}? \"; stty -echo; read -r {name}; stty echo; echo; export {name}");
     let variables = command.env.iter().map(|(name, value)| {
         if is_secret(name) { asks(name) } else { format!("export {name}={}", quote(value.expose_secret())) }
     });
