@@ -59,7 +59,7 @@ pub use finding::ComparisonFinding;
 pub use helpers::{pattern, plain_regex_error as regex_words};
 pub use in_code::{InCode, PossibleValues, ValueDanger};
 pub use insertion::{Insertion, InsertionKind};
-pub use limits::{MAX_DEPTH, MAX_RANGE, MAX_RENDERED, MAX_WORK};
+pub use limits::{MAX_DEPTH, MAX_RANGE, MAX_RENDERED, MAX_WIDTH, MAX_WORK};
 pub use order::TypeMismatch;
 pub use placeholder::{Placeholder, Placeholders, apart};
 pub use problem::TemplateProblem;

@@ -32,6 +32,7 @@ pub fn limits() -> String {
         ("names in a range, such as `web-[1:9]`", MAX_NAMES.to_string(), "refused; write several ranges"),
         ("nested blocks in a template, and levels of an expression", template::MAX_DEPTH.to_string(), "refused"),
         ("numbers of `range(…)`", template::MAX_RANGE.to_string(), "the expression fails"),
+        ("the width of `pad(…)`", template::MAX_WIDTH.to_string(), "the expression fails"),
         ("values that the loops of an expression read or make", template::MAX_WORK.to_string(), "the expression fails"),
         ("a rendered template", size(MAX_RENDERED), "the step is refused"),
         (
