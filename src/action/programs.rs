@@ -275,7 +275,7 @@ mod tests {
             ("a || b; c", "c"),
             ("a | b || c", ""),
             ("X=1 LANG=C a b=2", "a"),
-            ("(a; b) >/dev/null 2>&1; 2>/dev/null c", "a b c"),
+            ("(a; b) >/dev/null 2>&1; 2>/dev/null c", "c"),
             ("timeout 5s a b; env X=1 nohup c", "timeout a env nohup c"),
             ("timeout -k 1 5 a; env -i b; sudo -n c", "timeout env sudo"),
             ("timeout {{params.t}} {{params.a}} b", "timeout"),

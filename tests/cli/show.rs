@@ -145,7 +145,7 @@ fn confirmation_has_plain_words() {
         r#"
 runbook: test/plain
 risk: destructive
-targets: { nobody: "pair:!pair" }
+params: { nobody: { type: hosts, optional: true } }
 steps:
   - { id: sure, confirm: { message: "Really?", type: gone } }
   - { id: idle, hosts: nobody, run: echo idle, undo: none }

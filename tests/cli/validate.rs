@@ -149,9 +149,9 @@ fn what_a_web_page_leaves_in_any_yaml_file_is_named() {
 }
 
 #[test]
-fn a_script_is_warned_of_its_placeholders() {
+fn placeholder_in_a_script_is_an_error() {
     let env = TestEnv::with_runbook("runbook: a/b\nrisk: reversible\nsteps: [ { hosts: a, run: { script: x.sh } } ]\n");
     env.write("x.sh", "#!/bin/sh\ndbctl drop <member> --force\n");
-    let said = env.ends(0, "validate r.yaml").err;
+    let said = env.ends(3, "validate r.yaml").err;
     assert!(said.contains("line 2: `<member>` is a placeholder") && said.contains("by `args`"), "{said}");
 }

@@ -214,7 +214,7 @@ fn resumed_run_asks_if_an_end_holds_by_now() {
     ];
     write(&env, "r.yaml", "runbook: web/fix\nrisk: destructive\ndefaults: { hosts: a-1 }", &steps);
     env.write("role", "standby");
-    env.ends(1, RUN);
+    env.ends(1, &format!("{RUN} --confirm {}", env.yes(&["r.yaml", "-i", "i.yaml"])));
     env.write("go", "");
     env.write("role", "primary");
     env.ends(1, "resume @1").is(1, "A new one would end the run there");

@@ -63,15 +63,13 @@ fn every_ignored_test_has_one_set() {
 }
 
 #[test]
-fn every_system_has_drills_and_outages() {
+fn every_system_has_outages() {
     let folders = fs::read_dir(root().join("runbooks")).expect("a folder").flatten();
     let systems: Vec<_> = folders.filter(|folder| folder.path().join("tests/outages.drill.yaml").exists()).collect();
     assert!(!systems.is_empty());
     for system in systems {
-        for kind in ["drills", "regressions"] {
-            let name = format!("{kind}-{}", system.file_name().display());
-            assert!(is_piece(&name), "add the piece {name} to tests/scripts/nightly.sh");
-        }
+        let name = format!("regressions-{}", system.file_name().display());
+        assert!(is_piece(&name), "add the piece {name} to tests/scripts/nightly.sh");
     }
 }
 

@@ -15,7 +15,7 @@ use crate::support::{diagnosis, until};
 /// A host is full while it has the file `full`. Each look adds a line to `looks`, and waits while there is a file `hold`.
 pub const FULL: &str = r#"runbook: web/full
 title: Free the disk
-risk: destructive
+risk: reversible
 alert:
   match: { alertname: Full }
   params: { host: labels.instance, mount: labels.mountpoint }
@@ -30,7 +30,7 @@ steps:
       usage:
         command: echo {{params.mount}} >> ~/looks; while [ -e ~/hold ]; do sleep 0.1; done; echo "used $((6 * 7))"
         timeout: 10m
-  - { id: free, run: rm ~/full }
+  - { id: free, run: rm ~/full, undo: none }
 "#;
 
 fn prepare(team: Team) -> Team {

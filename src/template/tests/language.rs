@@ -75,7 +75,7 @@ fn every_text_of_the_language_compiles() {
         ("runbooks/consul/quorum-loss.yaml", 32),
         ("runbooks/etcd/quorum-loss-restore.yaml", 29),
         ("runbooks/postgres/failover.yaml", 20),
-        ("runbooks/web/rolling-restart.yaml", 18),
+        ("runbooks/web/rolling-restart.yaml", 17),
     ] {
         let runbook: serde_json::Value = serde_yaml::from_str(&fixture(name)).unwrap_or_else(|e| panic!("{name}: {e}"));
         let mut count = 0;

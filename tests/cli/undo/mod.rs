@@ -307,7 +307,7 @@ fn a_destructive_run_takes_no_yes() {
     let env = env(STEPS);
     let book = fs::read_to_string(env.path("book.yaml")).expect("a text");
     fs::write(env.path("book.yaml"), book.replace("risk: reversible", "risk: destructive")).expect("a file");
-    run(&env).is(0, "");
+    assert!(env.agreed("book.yaml -i inventory.yaml").output().expect("it runs").status.success());
     let said = env.refloat(&["undo", &env.id(), "--yes"]);
     said.is(4, "answer with --confirm 'undo@");
     let answer = said.out.split("--confirm '").nth(1).and_then(|rest| rest.split('\'').next()).expect("an answer");

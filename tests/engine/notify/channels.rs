@@ -210,7 +210,7 @@ fn text_of_users_mentions_nobody_and_adds_no_header() {
 }
 
 #[test]
-fn the_hooks_keep_their_bodies_and_are_sent_again() {
+fn hooks_get_the_change_without_a_hosts_text_and_are_sent_again() {
     let Some(team) = blocked() else { return };
     team.settings("notify: {}\n");
     let line = "check -i i.yaml --output json --webhook http://127.0.0.1:$PLAIN_HTTP/hook \
@@ -218,7 +218,9 @@ fn the_hooks_keep_their_bodies_and_are_sent_again() {
     team.refuse("webhook", 404, None, "");
     let first = team.ends(1, line);
     has(&first.err, &["--notify failed", "--webhook failed"]);
-    let change = [serde_json::from_str::<Value>(&first.out).expect("JSON")["checks"][0]["since_last"].take()];
+    let mut change = [serde_json::from_str::<Value>(&first.out).expect("JSON")["checks"][0]["since_last"].take()];
+    change[0]["blocked"] =
+        serde_json::json!([{ "step": "flag", "host": "web-1", "reason": "no flag", "code": "guard-failed" }]);
     team.env.write("up", "");
     for _ in 0..2 {
         team.ends(1, line);
