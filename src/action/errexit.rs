@@ -88,3 +88,14 @@ pub fn cut_short(exit: i32, stderr: &str) -> Option<&str> {
     }
     StrictScript::hidden_failure(stderr)
 }
+
+/// What to write if the failure of a strict script was meant. Empty if its `stderr` says enough.
+pub fn advice(text: &str, stderr: &str) -> &'static str {
+    match stderr.lines().next_back() {
+        Some(last) if UNSET.iter().any(|words| last.contains(words)) => "; write `${NAME:-}` if it may be unset",
+        None if ShellScript::new(text).needs_pipefail() => {
+            "; each command of a pipe counts, also a search that finds nothing: write `{ … || true; }` around one that may fail"
+        }
+        _ => "",
+    }
+}

@@ -375,9 +375,11 @@ impl PreparedAction for Invocation {
             if self.ok_codes.contains(&done.exit) && errexit::cut_short(done.exit, &said).is_none() {
                 return Ok(applied(done));
             }
+            let is_strict = work.rewritten.as_ref().is_some_and(|text| text.contains(crate::shell_rules::NO_UNSET));
+            let advice = if is_strict { errexit::advice(&work.script, &said) } else { "" };
             let reason = match said.trim() {
-                "" => format!("exit {}{note}", exit_words(done.exit)),
-                text => format!("exit {}: {}{note}", exit_words(done.exit), crate::words::quote(text)),
+                "" => format!("exit {}{note}{advice}", exit_words(done.exit)),
+                text => format!("exit {}: {}{note}{advice}", exit_words(done.exit), crate::words::quote(text)),
             };
             Err(ActionError::Failed {
                 code: ReasonCode::CommandFailed,

@@ -33,6 +33,9 @@ pub enum ShellRules {
     Strict,
 }
 
+/// Begins each strict script.
+pub(super) const NO_UNSET: &str = "set -u; ";
+
 impl ShellRules {
     /// The rules for a command or script, as its author wrote it. Users have copies of the built-in ones, which must go on
     /// working, also on a host without bash.
@@ -65,7 +68,7 @@ impl ShellRules {
         let is_zsh = command.shell.as_deref().is_some_and(|shell| last_segment(shell) == "zsh");
         let strict = ShellScript::new(&command.script).strict(!is_zsh);
         let inherit = if command.script.contains("$(") { INHERIT_ERREXIT } else { "" };
-        let text = format!("{}{prelude}{inherit}set -u; {}", strict.functions, strict.text);
+        let text = format!("{}{prelude}{inherit}{NO_UNSET}{}", strict.functions, strict.text);
         command.rewritten = Some(if strict.needs_pipefail { with_pipefail(&text) } else { text });
     }
 }

@@ -68,6 +68,9 @@ fn pipe_fails_with_any_member_but_not_by_sigpipe() {
             ("n=$(cat missing | wc -l); echo $n", "!"),
             ("n=$(grep a /dev/null | wc -l); echo $n", "0"),
             ("n=$(grep a missing | wc -l); echo $n", "!"),
+            ("n=$(grep a /dev/null | sort -u | wc -l); echo $n", "0"),
+            ("seq 300000 | xargs -n 9999 echo | head -n 1 | cut -c 1; echo on", "1 on"),
+            ("if cat missing | grep -q a; then echo found; else echo none; fi", "none"),
             ("n=`cat missing | wc -l`; echo $n", "!"),
             ("f() { cat missing | sort; echo no; }; f", "!"),
             ("{ cat missing; echo no; } | cat; echo on", "!"),
@@ -149,8 +152,54 @@ fn failed_substitution_stops_its_command() {
             ("a=1; echo ${a:-$(cat missing)}; a=2 b=$(echo $a) c=$(echo 3); echo $b", "1 2"),
             ("printf '[%s]' $(echo a b) \"$(echo c d)\" x$(true)y", "[a][b][c d][xy]"),
             ("echo $(echo a); false; echo no", "a!"),
+            ("say() { echo \"$1\"; }; say \"$(grep -c a /dev/null) found\"", "0 found"),
+            ("say() { echo \"$1\"; }; say \"$(grep -c a missing) found\"", "!"),
+            ("echo old >f$$; trap 'cat f$$' EXIT\ncat >f$$ <<END\nit's $(cat missing)\nEND\necho on", "old!"),
+            ("tr a b <<END\n`cat missing`\nEND\necho on", "!"),
+            (
+                "cat <<END | tr a b\n\"$(echo 'a)')\" \\$(no) ${x:-$(echo c)} $((1 + 1))\nEND\necho on",
+                "\"b)\" $(no) c 2 on",
+            ),
+            ("cat <<END; cat <<END\n$(echo a)\nEND\n$(echo b\necho c)\nEND", "a b c"),
+            ("cat <<'END'\n$(no)\nEND", "$(no)"),
+            ("cat <<END\nfound: $(grep a /dev/null)\nEND", "found:"),
+            ("while read -r a; do echo $a; done <<END\n$(seq 2)\nEND", "1 2"),
         ],
     );
+}
+
+#[test]
+fn function_whose_code_is_asked_for_returns_at_a_failure() {
+    assert_prints(
+        shells,
+        &[
+            ("save() { cat missing | gzip >b; echo saved; }\nsave || exit 1\necho on", "!"),
+            ("save() { cp missing b; echo saved; }; save && echo deleted\necho on", "!"),
+            ("save() { cp missing b && sync; echo saved; }; if save; then echo no; else echo caught; fi", "caught"),
+            (
+                "save() { for f in missing; do cp $f b; done; echo no; }; all() { save; echo no; }; all || echo caught",
+                "caught",
+            ),
+            ("save() { cat missing >b; test -e b; }; save || echo caught", "caught"),
+            ("save() { [ -e missing ] && echo no; ! true; cp missing b || :; echo a; }; save || echo no", "a"),
+            ("save() { cp missing b; echo $?; }; save || echo no", "1"),
+            ("save() { set +e; cp missing b; echo a; }; save || echo no", "a"),
+            ("clean() { rm missing; echo a; }; clean || true", "a"),
+            ("is_gone() { seen=$(cat missing); [ -z \"$seen\" ]; }; if is_gone; then echo gone; fi", "gone"),
+        ],
+    );
+}
+
+#[test]
+fn failure_says_what_to_write() {
+    for (script, words) in [
+        ("grep a /dev/null | sort", "|| true; }"),
+        ("cat missing | sort", "cat failed with exit 1 in a pipe"),
+        ("mkdir / 2>/dev/null && echo made; echo on", "mkdir failed with exit 1 before && (for a condition, write if)"),
+        ("echo $NONE", "${NAME:-}"),
+    ] {
+        Bench::new().run(&format!("  - {{ hosts: a, run: {script:?} }}\n")).failed(words);
+    }
 }
 
 #[test]
@@ -196,6 +245,8 @@ fn every_kind_of_step_is_strict_but_a_look() {
         "require: { command: 'sh -c \"exit 1\" | wc -l', parse: int, that: result.value == 0 }".to_owned(),
         "require: { command: 'test \"$(cat missing | wc -l)\" = 0' }".to_owned(),
         "require: { command: '! cat missing | grep -q a' }".to_owned(),
+        "require: { command: 'if cat missing | grep -q a; then exit 1; fi' }".to_owned(),
+        "require: { command: 'cat missing | grep -q a && echo a || echo b', that: result.value == 'b' }".to_owned(),
         "require: { command: cat missing | grep -q a, that: result.exit == 1 }".to_owned(),
         format!("run: 'true', verify: {count}"),
         format!("run: 'false', done_when: {count}"),

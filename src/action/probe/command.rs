@@ -125,7 +125,9 @@ pub(super) fn doubt(command: &CommandProbe, found: &ProbeResult) -> Option<Strin
 pub(super) fn failure_before_test(found: &ProbeResult) -> Option<String> {
     let Value::Map(result) = &found.result else { return None };
     let Some(Value::Int(exit)) = result.get("exit") else { return None };
-    errexit::cut_short(i32::try_from(*exit).ok()?, result.get("stderr")?.as_str()?).map(clip)
+    let stderr = result.get("stderr")?.as_str()?;
+    let why = errexit::cut_short(i32::try_from(*exit).ok()?, stderr);
+    why.or_else(|| refloat_template::StrictScript::unanswered_condition(stderr)).map(clip)
 }
 
 /// The error that a command with a pipe has printed. Its exit code is only that of the pipe's end.

@@ -96,8 +96,8 @@ pub(super) struct Lexer {
     pub(super) depth: usize,
     holes: Vec<Hole>,
     problems: Vec<TemplateProblem>,
-    /// Here-documents whose text begins with the next line.
-    heredocs: Vec<Heredoc>,
+    /// Here-documents whose text begins with the next line, each with the position of its delimiter among the tokens.
+    heredocs: Vec<(Heredoc, usize)>,
     /// Something that shells read in different ways: behind it, no place is sure.
     doubt: Option<(Range<usize>, &'static str)>,
     /// Warnings about valid but discouraged constructs.
@@ -344,7 +344,7 @@ impl Lexer {
             };
             self.hole(hole, escape);
         }
-        self.heredocs.extend(ended.heredoc);
+        self.heredocs.extend(ended.heredoc.map(|heredoc| (heredoc, self.tokens.len() - 1)));
     }
 
     fn end_command(&mut self, command: &mut Command, delimiter: Delimiter) {
@@ -691,7 +691,7 @@ impl Lexer {
 
     /// The texts of here-documents, up to the line of each delimiter.
     fn here_documents(&mut self, found: &mut Vec<usize>) {
-        for heredoc in std::mem::take(&mut self.heredocs) {
+        for (heredoc, token) in std::mem::take(&mut self.heredocs) {
             let help = if heredoc.quoted {
                 "a line of the value could end it; use `stdin:`, or write `printf '%s\\n' {{x}}`"
             } else {
@@ -700,7 +700,7 @@ impl Lexer {
             let mut continued = false;
             loop {
                 let mut line = String::new();
-                let from = self.place();
+                let (first, from) = (self.at, self.place());
                 let mut ended = false;
                 while let Some(item) = self.peek(0) {
                     if !heredoc.quoted && !line.ends_with('\\') {
@@ -730,8 +730,29 @@ impl Lexer {
                 if !ended {
                     break;
                 }
+                if !heredoc.quoted && !line.contains(HOLE) {
+                    let inside = self.substitutions_in(first..self.at);
+                    if let Some(Token::Word(delimiter)) = self.tokens.get_mut(token) {
+                        delimiter.substitutions.extend(inside);
+                    }
+                }
                 continued = !heredoc.quoted && line.ends_with('\\');
             }
         }
+    }
+
+    /// The substitutions in one line of a here-document; none if one goes on in the next line.
+    fn substitutions_in(&self, line: Range<usize>) -> Vec<Substitution> {
+        let (items, places) = (self.items[line.clone()].to_vec(), self.places[line].to_vec());
+        let mut inner = Self { items, places, depth: self.depth, ..Self::default() };
+        while let Some(item) = inner.peek(0) {
+            match item {
+                Item::Char('\\') => inner.at += 2,
+                Item::Char('$') => drop(inner.dollar(true)),
+                Item::Char('`') => drop(inner.backticks()),
+                _ => inner.at += 1,
+            }
+        }
+        if inner.is_lost() { Vec::new() } else { inner.substitutions }
     }
 }

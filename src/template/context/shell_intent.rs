@@ -1,6 +1,6 @@
 //! Tells from its words what a command is for: whether it asks something, so that its failure only means "no".
 
-use super::options::unwrapped;
+use super::options::{Options, unwrapped};
 use super::shell_calls::TESTS;
 use super::shell_outline::{Chain, Insert, Member, MemberKind, Pipeline, members};
 use super::shell_script::is_among;
@@ -31,6 +31,11 @@ impl Member {
         self.call().first().map_or("", ShellWord::program)
     }
 
+    /// The name of the function that it defines.
+    pub(super) fn defines(&self) -> Option<&str> {
+        self.words.first().filter(|_| self.kind == MemberKind::Function).map(|name| name.text.as_str())
+    }
+
     fn only_assigns(&self) -> bool {
         self.kind == MemberKind::Simple && self.words.iter().all(ShellWord::is_assignment)
     }
@@ -46,6 +51,11 @@ impl Member {
 
     pub(super) fn searches(&self) -> bool {
         is_among(SEARCHING, self.program())
+    }
+
+    /// Whether it prints the number of its matches, which is right even if there are none.
+    pub(super) fn counts(&self) -> bool {
+        self.searches() && Options::of(&self.call()[1..], "-e -f").has("-c --count")
     }
 
     fn outputs(&self) -> impl Iterator<Item = &str> {
@@ -68,7 +78,8 @@ impl Member {
 
     /// Whether an empty word does no harm to it.
     pub(super) fn takes_empty_words(&self) -> bool {
-        self.compares() || self.kind == MemberKind::For || self.only_prints() && !self.writes_a_file()
+        let prints = self.only_prints() || self.program() == "cat";
+        self.compares() || matches!(self.kind, MemberKind::For | MemberKind::While) || prints && !self.writes_a_file()
     }
 
     /// The command that gives a group or a function its exit code.
@@ -129,7 +140,7 @@ impl<'a> Questions<'a> {
             let is_only_a_test = || member.inner().iter().all(|inner| !is_among(CHANGING, inner.program()));
             if member.kind == MemberKind::Function && (questions.has(member) || returns_an_answer()) && is_only_a_test()
             {
-                questions.functions.extend(member.words.first().map(|name| name.text.as_str()));
+                questions.functions.extend(member.defines());
             }
         }
         questions
@@ -142,5 +153,29 @@ impl<'a> Questions<'a> {
 
     pub(super) fn is_condition(&self, pipeline: &Pipeline) -> bool {
         pipeline.is_negated || self.has(pipeline.last())
+    }
+
+    /// The functions that do work, and in which a shell ignores `-e` because the script asks for their exit code or a caller's.
+    pub(super) fn checked_work(&self, chains: &'a [Chain]) -> Vec<&'a str> {
+        let all = members(chains);
+        let mut calls: Vec<&Member> =
+            all.iter().flat_map(|one| &one.conditions).flat_map(|list| members(list)).collect();
+        for chain in chains.iter().chain(all.iter().flat_map(|one| one.bodies.iter().flatten())) {
+            // `cleanup || true` is meant to go on after a failure
+            if !is_among(": true", chain.last().last().program()) {
+                calls.extend(chain.pipelines[..chain.joins.len()].iter().map(Pipeline::last));
+            }
+        }
+        let mut names = Vec::new();
+        while let Some(call) = calls.pop() {
+            let name = call.program();
+            let Some(function) = all.iter().find(|one| one.defines() == Some(name)) else { continue };
+            let inner = function.inner();
+            if !names.contains(&name) && (!self.has(call) || inner.iter().any(|one| one.writes_a_file())) {
+                names.push(name);
+                calls.extend(inner);
+            }
+        }
+        names
     }
 }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `a && b`, before another line | `if a; then b; else FAIL; fi` |
 //! | `rm $(a)` | `x=$(a); if EXPANDED; then rm $x; else FAIL; fi` |
+//! | `f() { a; b; }; f \|\| exit` | `f() { a; OK \|\| return; b; }; f \|\| exit` |
 //! | `a \| b` | the same with `pipefail`; a subshell around `a` turns its death by SIGPIPE into success |
 //!
 //! Each form keeps the exit code, so `set +e`, `if` and `||` around it work as before. Only the last starts a process.
@@ -21,12 +22,16 @@ const FUNCTIONS: &str = r#"refloat_say() { case $-:$1 in *e*:?*) printf "refloat
 refloat_fail() { refloat_code=$?; refloat_say "$1"; return "$refloat_code"; }
 refloat_piped() { refloat_code=$?; case $refloat_code in 0|141|269|"${2-}") exit 0;; esac; set "$refloat_e"; refloat_say "$1"; exit "$refloat_code"; }
 refloat_relax() { refloat_code=0; case $- in *e*) refloat_e=-e;; *) refloat_e=+e;; esac; set +e; }
+refloat_goes_on() { refloat_code=$?; case $- in *e*) return "$refloat_code";; esac; }
 refloat_note() { set -- $?; [ "$1" = 0 ] || refloat_code=$1; }
 refloat_expanded() { set "$refloat_e"; [ "$refloat_code" != 0 ] && [ "$refloat_e" = -e ] || return 0; refloat_say "$1"; return "$refloat_code"; }
 "#;
 
 /// Ends the report of a failure after which the script's exit code means nothing, whatever it is.
 const HIDDEN: &str = ", so the script has no result";
+
+/// The same for a failure that has chosen a branch. A change may expect that, but a guard has seen nothing.
+const UNANSWERED: &str = ", so a condition has no answer";
 
 /// A script in which `-e` sees every failure that its author has not asked for.
 #[derive(Debug)]
@@ -41,8 +46,17 @@ pub struct StrictScript {
 impl StrictScript {
     /// The line of such a script's standard error that says why its exit code is no answer.
     pub fn hidden_failure(stderr: &str) -> Option<&str> {
-        stderr.lines().filter_map(|line| line.strip_prefix("refloat: ")).find(|line| line.ends_with(HIDDEN))
+        reported(stderr, HIDDEN)
     }
+
+    /// The line that says why one of its conditions was false without having been asked.
+    pub fn unanswered_condition(stderr: &str) -> Option<&str> {
+        reported(stderr, UNANSWERED)
+    }
+}
+
+fn reported<'a>(stderr: &'a str, ending: &str) -> Option<&'a str> {
+    stderr.lines().filter_map(|line| line.strip_prefix("refloat: ")).find(|line| line.ends_with(ending))
 }
 
 impl ShellScript {
@@ -79,9 +93,11 @@ impl ShellScript {
     pub fn strict(&self, splits_variables: bool) -> StrictScript {
         let needs_pipefail = self.needs_pipefail();
         let chains = self.outline.as_deref().unwrap_or_default();
+        let questions = Questions::of(chains);
         let mut rewriter = Rewriter {
             script: self,
-            questions: Questions::of(chains),
+            checked_work: questions.checked_work(chains),
+            questions,
             needs_pipefail,
             splits_variables,
             edits: Vec::new(),
@@ -113,6 +129,10 @@ struct Place {
     gives_exit_code: bool,
     /// It chooses a branch.
     decides: bool,
+    /// It stands after `if`, or is a test before `&&`.
+    branches: bool,
+    /// It is in a function where the shell ignores `-e`, so a failure must return.
+    must_return: bool,
     /// The script may expect a failure here, so none is reported.
     may_be_handled: bool,
     /// A loop tries again.
@@ -127,6 +147,7 @@ struct Place {
 struct Rewriter<'a> {
     script: &'a ShellScript,
     questions: Questions<'a>,
+    checked_work: Vec<&'a str>,
     needs_pipefail: bool,
     splits_variables: bool,
     /// Ranges with their new text. Those at one place apply in this order.
@@ -134,20 +155,24 @@ struct Rewriter<'a> {
 }
 
 /// The argument of `refloat_say`, quoted.
-fn report(what: &str, place: Place, is_hidden: bool) -> String {
-    if place.may_be_handled {
-        return "\"\"".to_owned();
-    }
-    format!("\"a command {what} failed with exit %s{}\"", if is_hidden { HIDDEN } else { "" })
+fn report(failed: &Member, place: &str, ending: &str) -> String {
+    let is_plain =
+        |name: &&str| !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
+    let name = Some(failed.program()).filter(is_plain).unwrap_or("a command");
+    format!("\"{name} failed with exit %s {place}{ending}\"")
 }
 
-/// An exit code of a pipe's writer that is no failure, given its reader; empty if there is none.
-fn harmless_code(writer: &Member, reader: &Member) -> &'static str {
-    match (writer.program(), reader.program()) {
-        // curl ignores SIGPIPE, and exits when its reader has gone
+/// The argument of `refloat_say` that says nothing.
+const SILENT: &str = "\"\"";
+
+/// An exit code of a pipe's writer that is no failure, given the commands after it; empty if there is none.
+fn harmless_code(writer: &Member, readers: &[Member]) -> &'static str {
+    match (writer.program(), readers[0].program()) {
+        // these do not die of SIGPIPE when their reader has gone
         ("curl", "grep" | "head") => "23",
+        ("xargs", "grep" | "head") => "125",
         // a search that finds nothing has a right count
-        (_, "wc") if writer.searches() => "1",
+        _ if writer.searches() && readers.iter().any(|reader| reader.program() == "wc") => "1",
         _ => "",
     }
 }
@@ -180,10 +205,22 @@ impl Rewriter<'_> {
                 place.gives_exit_code = is_asked_next;
                 place.may_be_handled |= is_asked_next;
                 place.decides = false;
+                place.branches = false;
                 place.was_ignored = false;
             }
             self.chain(chain, place);
+            if place.must_return && !place.gives_exit_code && self.fails_by_its_code(chain) {
+                self.insert(chain.range().end, "; refloat_goes_on || return");
+            }
         }
+    }
+
+    /// Whether any exit code but 0 of this chain is a failure. A compound command is judged inside.
+    fn fails_by_its_code(&self, chain: &Chain) -> bool {
+        let (last, before) = (chain.last(), chain.pipelines.iter().zip(&chain.joins));
+        let mut before_and = before.filter(|(_, join)| !join.is_or).map(|(pipeline, _)| pipeline);
+        let may_be_false = before_and.any(|one| self.questions.is_condition(one) || last.last().takes_the_answer());
+        !chain.in_background && !last.is_negated && last.last().kind == MemberKind::Simple && !may_be_false
     }
 
     /// Whether a failure before the operator at this position would be lost.
@@ -209,6 +246,8 @@ impl Rewriter<'_> {
             if n < chain.joins.len() {
                 inner.gives_exit_code = true;
                 inner.decides = true;
+                inner.branches |= !chain.joins[n].is_or;
+                inner.must_return = false;
                 inner.was_ignored = false;
                 inner.may_be_handled |=
                     n < first_tail || self.questions.is_condition(pipeline) || chain.last().last().takes_the_answer();
@@ -219,9 +258,10 @@ impl Rewriter<'_> {
                 self.edits.push((chain.joins[n].range.clone(), " ".to_owned()));
             }
         }
-        let otherwise = format!("; else refloat_fail {}; fi", report("before &&", place, true));
-        for _ in guarded {
-            self.insert(chain.range().end, otherwise.clone());
+        for n in guarded.into_iter().rev() {
+            let said = report(chain.pipelines[n].last(), "before && (for a condition, write if)", HIDDEN);
+            let said = if place.may_be_handled { SILENT } else { &said };
+            self.insert(chain.range().end, format!("; else refloat_fail {said}; fi"));
         }
         if may_end_false {
             self.insert(chain.range().end, "; :");
@@ -237,7 +277,7 @@ impl Rewriter<'_> {
             if is_wrapped {
                 self.insert(member.range.start, "( refloat_relax; ( set \"$refloat_e\"; ");
             }
-            let is_excused = is_pipe && place.may_find_nothing && asks;
+            let is_excused = is_pipe && place.may_find_nothing && asks || place.was_ignored && member.counts();
             if is_excused {
                 self.insert(member.range.start, "{ ");
             }
@@ -247,11 +287,23 @@ impl Rewriter<'_> {
                 self.insert(member.range.end, if member.searches() { " || [ $? = 1 ]; }" } else { " || :; }" });
             }
             if is_wrapped {
-                let quiet = Place { may_be_handled: place.may_be_handled || asks, ..place };
-                let said = report("in a pipe", quiet, self.questions.is_condition(pipeline));
-                let code = harmless_code(member, &pipeline.members[n + 1]);
+                let said = self.ending_in_pipe(pipeline, member, place).map(|end| report(member, "in a pipe", end));
+                let (said, code) =
+                    (said.as_deref().unwrap_or(SILENT), harmless_code(member, &pipeline.members[n + 1..]));
                 self.insert(member.range.end, format!(" ); refloat_piped {said} {code} )"));
             }
+        }
+    }
+
+    /// How the report of a failed writer ends; `None` if its failure is expected, or an answer.
+    fn ending_in_pipe(&self, pipeline: &Pipeline, writer: &Member, place: Place) -> Option<&'static str> {
+        let is_condition = self.questions.is_condition(pipeline);
+        if self.questions.has(writer) {
+            None
+        } else if place.may_be_handled {
+            (is_condition && place.branches && !place.is_retried && !writer.expects_errors()).then_some(UNANSWERED)
+        } else {
+            Some(if is_condition { HIDDEN } else { "" })
         }
     }
 
@@ -263,6 +315,8 @@ impl Rewriter<'_> {
             let place = Place {
                 gives_exit_code: true,
                 decides: true,
+                branches: true,
+                must_return: false,
                 may_be_handled: true,
                 is_retried,
                 was_ignored: false,
@@ -271,7 +325,10 @@ impl Rewriter<'_> {
             self.list(condition, place);
         }
         let inside = match member.kind {
-            MemberKind::Function => Place { gives_exit_code: true, may_be_handled: true, ..Place::default() },
+            MemberKind::Function => {
+                let must_return = member.defines().is_some_and(|name| self.checked_work.contains(&name));
+                Place { gives_exit_code: true, may_be_handled: true, must_return, ..Place::default() }
+            }
             MemberKind::While | MemberKind::For => {
                 Place { gives_exit_code: false, decides: false, is_retried, ..place }
             }
@@ -338,8 +395,8 @@ impl Rewriter<'_> {
         }
         if !assignments.is_empty() {
             let stops = member.compares() && place.decides;
-            let heard = Place { may_be_handled: place.may_be_handled && !stops, ..place };
-            let said = report("in a substitution", heard, true);
+            let said = format!("\"a command failed with exit %s in a substitution{HIDDEN}\"");
+            let said = if place.may_be_handled && !stops { SILENT } else { &said };
             self.insert(
                 member.range.start,
                 format!("{{ refloat_relax; {assignments}if refloat_expanded {said}; then "),
