@@ -134,6 +134,8 @@ fn pipe_in_another_shell_is_reported() {
             "run: sh -c 'dump | gzip >backup'",
             "run: [ bash, -c, 'dump | gzip >backup' ]",
             "run: ssh db 'dump | gzip >backup'",
+            "run: find /srv -exec sh -c 'dump \"$1\" | gzip >\"$1.gz\"' _ {} +",
+            "run: flock /run/lock -c 'dump | gzip >backup'",
             "require: { command: \"kubectl exec db -- sh -c 'query | wc -l'\" }",
         ],
         &[

@@ -210,7 +210,7 @@ impl Check<'_> {
             self.diags
                 .warning("hidden-exit-code", self.place(command, &range), message)
                 .label("only its last command can fail there")
-                .help("put the `|` outside of the quotes, or write `bash -o pipefail -c`");
+                .help("put the `|` outside of the quotes, or write `bash -eo pipefail -c`");
         }
     }
 

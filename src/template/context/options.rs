@@ -95,6 +95,8 @@ pub(super) fn inner_script(command: &[ShellWord]) -> Option<&str> {
     let (program, words) = command.split_first()?;
     let is_c =
         |word: &ShellWord| word.text.starts_with('-') && word.text.ends_with('c') && !word.text.starts_with("--");
-    let text = words.get(words.iter().position(is_c)? + 1)?;
-    is_among("ash bash dash ksh sh su zsh", program.program()).then_some(&text.text)
+    if !is_among("ash bash dash flock ksh sh su zsh", program.program()) {
+        return None;
+    }
+    Some(&words.get(words.iter().position(is_c)? + 1)?.text)
 }

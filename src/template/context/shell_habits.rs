@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use super::options::unwrapped;
+use super::options::{inner_script, unwrapped};
 use super::shell::Lexer;
 use super::shell_outline::{Chain, Pipeline, members};
 use super::shell_script::ShellScript;
@@ -39,7 +39,9 @@ impl ShellScript {
         let mut found = Vec::new();
         for command in &self.commands {
             let words = unwrapped(&command.words).0;
-            let Some(inner) = passed_on(words) else { continue };
+            // as in `find -exec sh -c` and `xargs sh -c`
+            let behind = || (1..words.len()).find_map(|at| inner_script(&words[at..])).map(str::to_owned);
+            let Some(inner) = passed_on(words).or_else(behind) else { continue };
             if depth == 0 || words.iter().any(|word| word.text.contains("pipefail")) {
                 continue;
             }
