@@ -210,11 +210,13 @@ fn is_in_url(before: &str) -> bool {
         return false;
     }
     let word = command.rsplit(char::is_whitespace).next().unwrap_or_default();
-    match word.split_once("://") {
-        Some((_, rest)) => rest.is_empty() || rest.contains(['/', '?']),
-        // curl needs no scheme, and it may be in a variable
-        None => word.split_once('?').is_some_and(|(path, query)| path.contains('/') && query.contains('=')),
+    if let Some((_, rest)) = word.split_once("://") {
+        return rest.is_empty() || rest.contains(['/', '?']);
     }
+    // curl needs no scheme, and it may be in a variable
+    let fetches = command.split_whitespace().any(|word| ["curl", "wget"].contains(&word));
+    let has_base = word.split_once('/').is_some_and(|(base, _)| base.starts_with('$') || base.contains(':'));
+    fetches && has_base || word.split_once('?').is_some_and(|(path, query)| path.contains('/') && query.contains('='))
 }
 
 /// Whether the place behind `command`, whose last word is `word`, is a whole segment of a path, or the folder of `cd` or `find`.
@@ -256,6 +258,8 @@ mod tests {
             "curl -X DELETE 'http://web/v1/keys?recurse&prefix=@&dc=1'",
             "curl -X DELETE \"$CONSUL/v1/kv/@?recurse\"",
             "curl -X DELETE 'web:80/keys?prefix=@'",
+            "curl -X DELETE 'web:80/v1/kv/app-@?recurse'",
+            "curl -X DELETE \"$CONSUL/v1/kv/app-@?recurse\"",
             "echo deleting && aws s3 rm --recursive s3://backups/@",
             "old=@; aws s3 rm --recursive \"s3://backups/db-$old\"",
             "rm logs-@*",
