@@ -242,7 +242,8 @@ impl Action for FileAction {
         self.agrees(&path)?;
         let (content, secret) = self.render(cx)?.unzip();
         let secret = secret.unwrap_or_default();
-        let is_private = secret || cx.is_sensitive || content.as_deref().is_some_and(has_private_key);
+        let is_private =
+            secret || cx.is_sensitive || content.as_deref().is_some_and(refloat_base::named_secrets::has_secret);
         Ok(Box::new(Target {
             secret,
             new_mode: new_mode(is_private, self.group.is_some()),
@@ -264,12 +265,6 @@ impl Action for FileAction {
             path,
         }))
     }
-}
-
-/// Whether the content has a private key in PEM, as an uploaded one does without being marked as a secret.
-fn has_private_key(content: &[u8]) -> bool {
-    let mut lines = content.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
-    lines.any(|line| line.starts_with(b"-----BEGIN ") && line.ends_with(b"PRIVATE KEY-----"))
 }
 
 /// The mode of a new file whose step sets none. A step that names a group means that group to read the file.
@@ -629,8 +624,10 @@ impl Target {
     fn commit(&self, writer: &HostWriter<'_>) -> UnitWork {
         let (call, script) = if self.content.is_some() { ("file-commit", COMMIT) } else { ("file-remove", REMOVE) };
         let keep = if self.keeps { KEEP } else { KEEP_NOTHING };
-        let mut script =
-            self.script((call, &format!("{}{BACKUP}{keep}{script}", self.wildcard_test)), &super::staged_path(&self.path, writer));
+        let mut script = self.script(
+            (call, &format!("{}{BACKUP}{keep}{script}", self.wildcard_test)),
+            &super::staged_path(&self.path, writer),
+        );
         script.args.extend(self.edit_of.iter().map(|(read, _)| read.to_string()));
         let stdin = self.edit_of.as_ref().map(|(_, diff)| diff.as_bytes().to_vec()).unwrap_or_default();
         UnitWork { kept: vec![*writer.key()], ..HostCommand { stdin, ..script.ask(&self.work) }.into() }
@@ -728,7 +725,9 @@ impl PreparedAction for Target {
                     let mode = was.strip_prefix("mode ").and_then(|rest| rest.split(',').next()).unwrap_or_default();
                     let links = replacement_note(&self.path, &answer.stderr).unwrap_or_default();
                     let was = match was {
-                        "" if self.mode.is_empty() && self.new_mode != "0644" => format!(", with the mode {}", self.new_mode),
+                        "" if self.mode.is_empty() && self.new_mode != "0644" => {
+                            format!(", with the mode {}", self.new_mode)
+                        }
                         "" => String::new(),
                         was => format!(", now {was}"),
                     };

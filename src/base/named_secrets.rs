@@ -62,16 +62,62 @@ fn ends_with_any(text: &str, endings: &[&str]) -> bool {
     endings.iter().any(|ending| text.ends_with(ending))
 }
 
+/// Whether a text file has a private key, or a value that is named like a secret.
+pub fn has_secret(content: &[u8]) -> bool {
+    !content.contains(&0) && !find(content, TextForm::Lines).is_empty()
+}
+
 /// The places of the values, in order.
 pub(super) fn find(text: &[u8], form: TextForm) -> Vec<Range<usize>> {
-    let mut all = Vec::new();
-    let mut start = 0;
-    for line in text.split(|byte| *byte == b'\n') {
-        let found = in_line(line.trim_ascii_end(), form);
-        all.extend(found.into_iter().map(|place| start + place.start..start + place.end));
-        start += line.len() + 1;
+    let (mut all, mut start, mut open) = (Vec::new(), 0, None);
+    for whole in text.split(|byte| *byte == b'\n') {
+        let line = whole.trim_ascii_end();
+        let rest = open.and_then(|open: OpenSecret| open.rest_in(line));
+        open = open.filter(|open| rest.is_some() && *open != OpenSecret::Named).or_else(|| OpenSecret::at_end_of(line));
+        let found = rest.map_or_else(|| in_line(line, form), |rest| vec![rest]);
+        all.extend(
+            found.into_iter().filter(|place| !place.is_empty()).map(|place| start + place.start..start + place.end),
+        );
+        start += whole.len() + 1;
     }
     all
+}
+
+/// A secret that goes on in the next lines.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OpenSecret {
+    /// A private key in PEM.
+    Key,
+    /// A block of YAML below `password: |`, with the indentation of that name.
+    Block(usize),
+    /// The `value` below `name: PASSWORD`, as Kubernetes writes a variable.
+    Named,
+}
+
+impl OpenSecret {
+    fn at_end_of(line: &[u8]) -> Option<Self> {
+        let words = line.trim_ascii_start();
+        let is_secret = |name: &[u8]| std::str::from_utf8(name).is_ok_and(is_secret_setting);
+        let of_block = || [&b": |"[..], b": |-", b": >", b": >-"].into_iter().find_map(|sign| words.strip_suffix(sign));
+        if words.ends_with(b"PRIVATE KEY-----") && words.windows(10).any(|word| word == b"-----BEGIN") {
+            Some(Self::Key)
+        } else if of_block().is_some_and(is_secret) {
+            Some(Self::Block(line.len() - words.len()))
+        } else {
+            words.strip_prefix(b"- name: ").is_some_and(is_secret).then_some(Self::Named)
+        }
+    }
+
+    /// Its part of a line; `None` if it has ended.
+    fn rest_in(self, line: &[u8]) -> Option<Range<usize>> {
+        let words = line.trim_ascii_start();
+        let start = match self {
+            Self::Key => (!words.windows(8).any(|word| word == b"-----END")).then_some(words),
+            Self::Block(indent) => (words.is_empty() || line.len() - words.len() > indent).then_some(words),
+            Self::Named => words.strip_prefix(b"value: ").filter(|value| !is_harmless(value, "")),
+        };
+        start.map(|rest| line.len() - rest.len()..line.len())
+    }
 }
 
 fn in_line(line: &[u8], form: TextForm) -> Vec<Range<usize>> {
@@ -83,7 +129,8 @@ fn in_line(line: &[u8], form: TextForm) -> Vec<Range<usize>> {
     let mut at = 0;
     while at < line.len() {
         let length = line[at..].iter().take_while(|byte| is_of_name(byte)).count();
-        if let Some(value) = value_behind(line, at..at + length, form) {
+        if let Some(value) = value_in_code(line, at..at + length).or_else(|| value_behind(line, at..at + length, form))
+        {
             at = value.end;
             all.push(value);
         } else {
@@ -106,6 +153,29 @@ fn pgpass_password(line: &[u8]) -> Option<usize> {
     let is_port = port == b"*" || port.len() >= 4 && is_number(port);
     let fits = [host, database, user].into_iter().all(is_word) && is_port && !is_number(user) && is_last;
     fits.then_some(line.len() - password.len())
+}
+
+/// The place of a secret behind a word in XML, PHP or SQL: `<password>…<`, `define('PASSWORD', '…')`, `PASSWORD '…'`.
+fn value_in_code(line: &[u8], word: Range<usize>) -> Option<Range<usize>> {
+    let (before, behind) = (&line[..word.start], &line[word.end..]);
+    let name = || std::str::from_utf8(&line[word.clone()]).unwrap_or_default();
+    let (rest, value) = match behind {
+        [b'>', rest @ ..] if before.ends_with(b"<") && is_secret_setting(name()) => {
+            (rest, 0..rest.iter().position(|byte| *byte == b'<').filter(|end| rest[*end..].starts_with(b"</"))?)
+        }
+        [b'\'' | b'"', b',', rest @ ..] if before.trim_ascii_start().starts_with(b"define(") => {
+            let rest = rest.trim_ascii_start();
+            (rest, quoted(rest).filter(|_| is_secret_setting(name()))?)
+        }
+        [b' ', b'\'', ..]
+            if name().eq_ignore_ascii_case("password") || name() == "BY" && before.ends_with(b"IDENTIFIED ") =>
+        {
+            (&behind[1..], quoted(&behind[1..])?)
+        }
+        _ => return None,
+    };
+    let start = line.len() - rest.len();
+    (!is_harmless(&rest[value.clone()], name())).then_some(start + value.start..start + value.end)
 }
 
 /// The place of the value behind a word, if that names a secret.
@@ -224,6 +294,13 @@ mod tests {
             "db:5432:*:shop:Marten-12",
             "The log says: “login with api_key=Marten-12”.",
             "  spring.datasource.password = 'Marten-12'",
+            "<user>shop</user><password>Marten-12</password>",
+            "define( 'DB_PASSWORD', 'Marten-12' );",
+            "ALTER ROLE shop PASSWORD 'Marten-12';",
+            "CREATE USER shop IDENTIFIED BY 'Marten-12';",
+            "db:\n  secret: |\n    Marten-12\n\n  port: 80",
+            "env:\n- name: DB_PASSWORD\n  value: Marten-12\n- name: PORT\n  value: '8080'",
+            concat!("-----BEGIN EC PRIVATE", " KEY-----\r\nMarten-12\r\n-----END EC PRIVATE", " KEY-----\nmore"),
         ] {
             for form in [TextForm::Sentence, TextForm::Lines] {
                 assert_eq!(found(text, form), ["Marten-12"], "{text}");
@@ -250,6 +327,7 @@ mod tests {
             "result.token == params.token",
             r#"{"token":12345,"secret":null,"needs_token":true}"#,
             "password=[secret]",
+            "login --with <password> <user>",
             "root:x:0:0:root:/root:/bin/sh",
             "fe80:1234:ab:cd:ef:1",
         ] {

@@ -23,6 +23,7 @@ fn a_new_file_with_a_secret_is_private_unless_its_step_says_otherwise() {
         ("sensitive: true, copy: { from: OUT/source, to: OUT/new }", 0o600),
         (&format!("file: {{ path: OUT/new, content: '{{{{outputs.read.token}}}}', group: '{group}' }}"), 0o640),
         ("file: { path: OUT/new, content: '{{outputs.read.token}}', mode: '0644' }", 0o644),
+        ("file: { path: OUT/new, content: password=Marten-12 }", 0o600),
         ("file: { path: OUT/new, content: x }", 0o644),
     ] {
         let bench = Bench::new();
