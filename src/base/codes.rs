@@ -240,6 +240,7 @@ pub const CODES: &[DiagnosticCode] = &[
     error("target-param", "a param of hosts is used as a value"),
     error("template-syntax", "a template has a syntax error"),
     error("text-too-large", "a file is too large or too deeply nested"),
+    mistake("tolerated-then-lost", "a host whose failure was tolerated gets a change that cannot be undone"),
     error("too-many-mistakes", "a file has too many errors to show"),
     error("two-actions", "a step has two actions"),
     error("two-amounts", "two amounts are given"),

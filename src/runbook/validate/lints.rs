@@ -32,6 +32,7 @@ pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Di
         lints.unguarded(runbook);
         lints.late_unguarded(runbook);
         lints.irreversible_unguarded(runbook);
+        super::tolerance::check(runbook, diags);
     }
 }
 

@@ -23,6 +23,7 @@ mod settings;
 mod shells;
 mod symptoms;
 mod texts;
+mod tolerance;
 mod undo;
 mod uses;
 mod values;
