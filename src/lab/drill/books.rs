@@ -1,5 +1,6 @@
 //! Makes and validates the runbooks of a drill, each once: its variants share most of them.
 
+use std::collections::HashSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -76,6 +77,12 @@ impl Shelf {
         diags: &Diagnostics,
     ) {
         for linked in [&books.setup, &books.recover, &books.verify] {
+            // the books may have been read for other diagnostics, which alone know what their authors have allowed
+            let spans = linked.0.all_steps().into_iter().map(|step| step.span).chain([linked.0.name.span]);
+            let files: HashSet<SourceId> = spans.filter(|span| !span.is_nowhere()).map(|span| span.source).collect();
+            for file in files {
+                refloat_text::allowances(file, &sources.get(file).text, diags);
+            }
             if !self.validated.iter().any(|(done, of)| Arc::ptr_eq(done, linked) && *of == source) {
                 runbook::validate(&linked.0, sources, &linked.1, Some(inventory), diags);
                 self.validated.push((Arc::clone(linked), source));

@@ -170,7 +170,11 @@ impl Checked<'_> {
     /// Makes the other plans. They have the params of the runbook, so there are no new findings.
     pub(super) fn ready(self, sources: &mut Sources) -> Option<PreparedDrill> {
         let Self { recover, faults, planner, books, filled } = self;
-        let mut plan = |book, params| planner.plan(book, params, sources, &Diagnostics::new());
+        let mut plan = |book, params| {
+            let ignored = Diagnostics::new();
+            ignored.tolerate_slips();
+            planner.plan(book, params, sources, &ignored)
+        };
         let (setup, verify) = (plan(&books.setup, &filled.params)?, plan(&books.verify, &filled.params)?);
         let params = recover.runbook.rehearsed(&filled.params);
         let night = (params.len() != filled.params.len()).then(|| plan(&books.recover, &params)).flatten();
