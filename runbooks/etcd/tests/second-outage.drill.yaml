@@ -29,6 +29,10 @@ expect: { outcome: ok, outputs: { source: etcd-1 } }
 verify:
   - { id: later, hosts: etcd-1, sudo: true, run: etcd-admin put later 1 }
   - { id: copy, hosts: etcd-1, sudo: true, gather: { path: { command: "set -- /var/lib/etcd/default/member.before-* && echo $2" } } }
+  - id: room                   # each kept copy may have a spare log of 64 MB, and the lab's disks are small
+    hosts: etcd
+    sudo: true
+    run: find /var/lib/etcd -path '*/member.before-*/wal/*.tmp' -delete
   - id: back
     use: { runbook: etcd/backup-restore, params: { backup: "{{outputs.copy.path}}", backup_host: etcd-1, discard_data: true } }
   - id: as-kept
