@@ -72,11 +72,6 @@ impl QuestionParts {
         all
     }
 
-    /// The first line of the act.
-    pub fn headline(&self) -> String {
-        self.act.concat().lines().next().unwrap_or_default().to_owned()
-    }
-
     /// The text of all but the details.
     pub fn lead(&self) -> String {
         let parts = [("", &self.act), (QUESTION_LABELS[0], &self.loss), (QUESTION_LABELS[1], &self.to_do)];
