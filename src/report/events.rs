@@ -226,7 +226,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(StatusMark::from(outcome), &step, "", outcome.name()).with(outcome.reason())
         }
         EventKind::HostLeft { step, host, reason, .. } => {
-            Words::new(StatusMark::Bad, step, host, "failed; the run goes on").with(&reason.text)
+            Words::new(StatusMark::Bad, step, host, "failed; left behind").with(&reason.text)
         }
         EventKind::DutyOpened { step, host, reason } => {
             Words::new(StatusMark::Doubt, step, host, PendingDuties::of([step]).noun()).with(reason)

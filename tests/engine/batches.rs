@@ -111,7 +111,9 @@ fn always_reads_no_output_of_an_earlier_batch() {
 fn step_on_another_host_reads_its_own_batch_also_after_a_resume() {
     let keep = "{ id: keep, hosts: controller, set: { lease: '{{outputs.lease.value}}' } }";
     let tell = says("tell", "hosts: controller,", "{{outputs.keep.lease}}");
-    let env = group(&format!("rolling: 1, steps: [ {{ id: lease, hosts: controller, {COUNTS} }}, {keep}, {NOT_SECOND}, {tell} ]"));
+    let env = group(&format!(
+        "rolling: 1, steps: [ {{ id: lease, hosts: controller, {COUNTS} }}, {keep}, {NOT_SECOND}, {tell} ]"
+    ));
     env.ends(1, RUN);
     env.write("log.ok", "");
     env.ends(0, "resume @1 --retry-failed");
