@@ -185,7 +185,7 @@ steps:
     always:
       - id: at-last
         run: echo last >>{{params.place}}/{{host.name}}
-  - id: after
+  - id: after  # refloat: allow(tolerated-then-lost) the scene is about who goes on
     hosts: "a:c"
     run: echo after >>{{params.place}}/{{host.name}}
 "#,
