@@ -7,7 +7,8 @@ use refloat_transport::HostWriter;
 /// everything writable for root, even a setting that the kernel only shows, so its yes does not rule out a read-only mount.
 ///
 /// `removable PATH` exits if the kernel would refuse to delete, rename or replace a path. It asks with the call for the
-/// other kind of file, which cannot succeed: Linux checks the mount, the flags and the sticky bit before the kind.
+/// other kind of file, which cannot succeed: Linux checks the mount, the flags and the sticky bit before the kind. A check
+/// should only read, so that call is left out where `test` and `lsattr` show that nothing is in the way.
 ///
 /// `changeable PATH` exits if not even root could change the owner or mode of a path.
 pub const WRITABLE: &str = r#"
@@ -15,6 +16,9 @@ read_only() { echo "$1 cannot be written by $(id -un): the file system is mounte
 flagged() { echo "$1 cannot be changed: it or its folder is immutable or append-only; clear that with chattr in an earlier step" >&2; exit 20; }
 removable() {
   [ -e /proc/self/mountinfo ] || return 0
+  if [ -w "$1" ] && [ ! -k "${1%/*}" ] && [ ! -w /proc/sys/kernel/ostype ] && command -v lsattr >/dev/null; then
+    case $(lsattr -d -- "$1" "${1%/*}/" 2>/dev/null) in *--[ia]*) ;; *) return 0;; esac
+  fi
   if [ -d "$1" ] && [ ! -L "$1" ]; then said=$(LC_ALL=C unlink "$1" 2>&1) || :
   else said=$(LC_ALL=C rmdir -- "$1" 2>&1) || :; fi
   case ${said##*: } in
