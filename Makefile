@@ -19,8 +19,8 @@ lint: ## rustfmt, shellcheck, actionlint, ruff, mypy, eslint and clippy
 	@sh tests/scripts/packages.sh lint
 	@sh tests/scripts/lint.sh
 
-nightly: ## the regression tests that .ci/run leaves out, in pieces; needs root; ONLY='worlds kills' for some, ONLY=--list names them
-	@bash tests/scripts/nightly.sh $(ONLY)
+nightly: ## the regression tests that .ci/run leaves out, for 2.5 hours; needs root; CONTINUE=1 after a stop, ONLY='worlds kills' or ONLY=--help
+	@python3 -B tests/scripts/nightly $(ONLY)
 
 book: ## the manual as a site with search, in target/book/site; needs mdBook or micromamba
 	@sh tests/scripts/book.sh
@@ -48,7 +48,8 @@ image: static ## the container image, by podman; BASE=IMAGE for another base
 install-test: ## installs the release build on clean root file systems; WAYS='deb static' for some ways
 	@sh tests/scripts/install.sh $(WAYS)
 
-release-test: ## before a release: installs the real packages, and builds from git and from the crate
+release-test: ## before a release: every nightly test; then it installs the real packages, and builds from git and from the crate
+	@python3 -B tests/scripts/nightly --all
 	@PROFILE=dist sh tests/scripts/install.sh static bundle image deb path git package
 
 upgrade: ## carries out a duty and a copied runbook of an earlier release: OLD=PROGRAM

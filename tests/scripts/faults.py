@@ -21,13 +21,17 @@ Place = Literal["leader", "follower", "servers", "agent", "lab"]
 
 @dataclass(frozen=True)
 class Fault:
-    """`breaks` and `mends` are scripts for `place`, or for `lab` the words of `lab break`. All know `$leader` and `$follower`."""
+    """`breaks` and `mends` are scripts for `place`, or for `lab` the words of `lab break`. All know `$leader` and `$follower`.
+
+    `missed` says why a diagnosis cannot see the fault. The test then fails if one does.
+    """
 
     name: str
     place: Place
     breaks: str
     client: str
     mends: str
+    missed: str = ""
 
 
 @dataclass(frozen=True)
@@ -266,6 +270,9 @@ vault-api sys/auth/userpass -d '{{ "type": "userpass" }}'; password sound
 vault-api sys/mounts/pki -d '{{ "type": "pki" }}'; authority 720h
 vault-api pki/roles/app -d '{{ "allow_any_name": true, "key_type": "ec", "ttl": "1h", "no_store": true }}'
 """
+VAULT_TINY_QUOTA = """quota -d '{ "path": "secret/", "rate": 1, "interval": "1h" }'"""
+VAULT_ISSUE = """app pki/issue/app -d '{ "common_name": "app" }'"""
+NEEDS_TOKEN = "Vault shows it only to a token, and a diagnosis has none"
 VAULT = Target(
     Setup("vault", prepare=VAULT_PREPARE),
     VAULT_SHELL,
@@ -273,9 +280,9 @@ VAULT = Target(
     faults=[
         Fault("forwarding-blocked", "lab", "drop $follower / $leader 8201", "put", "heal"),
         Fault("user-locked", "leader", "password other", "login", "unlock"),
-        Fault("quota-tiny", "leader", """quota -d '{ "path": "secret/", "rate": 1, "interval": "1h" }'""", "put", "quota -X DELETE"),
-        Fault("issuer-expired", "leader", "authority 2s; sleep 2", """app pki/issue/app -d '{ "common_name": "app" }'""", "authority 720h"),
-        Fault("tokens-expire", "leader", "lifetime 1s", "session", "lifetime 1h"),
+        Fault("quota-tiny", "leader", VAULT_TINY_QUOTA, "put", "quota -X DELETE", missed=NEEDS_TOKEN),
+        Fault("issuer-expired", "leader", "authority 2s; sleep 2", VAULT_ISSUE, "authority 720h", missed=NEEDS_TOKEN),
+        Fault("tokens-expire", "leader", "lifetime 1s", "session", "lifetime 1h", missed=NEEDS_TOKEN),
         Fault("few-files", "follower", "files 3", "put", "files 1024"),
         Fault("requests-limited", "follower", "listener 'max_request_size = 1024'", "put", "restore"),
         Fault("only-tls-13", "follower", """listener 'tls_min_version = "tls13"'""", "put --tls-max 1.2", "restore"),

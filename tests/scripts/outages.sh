@@ -4,7 +4,7 @@
 # SYSTEM is consul (the default), etcd, nomad, postgres, vault, patroni or stack; programs.sh gets their programs.
 # DRILL=pods plays them in Kubernetes, for consul and vault.
 # N is how many are generated (100), and SEED the first seed (the one after the highest in RESULTS). N=0 only prints the tables.
-# FIXED plays those outages of tests/outages/fixed.tsv that match this pattern instead; `.` is all.
+# FIXED plays those outages of tests/outages/fixed.tsv that match this pattern instead; `.` is all. OUTAGE names one of them.
 # JOBS is how many labs at once (2), REDUCE how often a failure is replayed (0), REFLOAT_BIN a refloat that is built already.
 # CAMPAIGN is the commit whose outages get a table of their own, for the README.
 # RESULTS is the file (tests/outages/results.tsv). MARKDOWN is a file in which the tables are replaced.
@@ -65,11 +65,13 @@ generated() {
     done
 }
 
-# Fails if an outage ends otherwise than the list says, so also if one that is known to fail has been mended.
+# Fails if an outage ends otherwise than the list says, so also if one that is known to fail has been mended. It must also run
+# the recoveries that the list says it reaches.
 fixed() {
     awk -F '\t' -v name="$name" '$1 == name' tests/outages/fixed.tsv >"$work/all"
-    cut -f 3 "$work/all" | grep -E -- "$FIXED" >"$work/chosen" || {
-        echo "No fixed outage of $name matches \`$FIXED\`." >&2
+    if [ -n "${OUTAGE-}" ]; then set -- -Fx -- "$OUTAGE"; else set -- -E -- "$FIXED"; fi
+    cut -f 3 "$work/all" | grep "$@" >"$work/chosen" || {
+        echo "No fixed outage of $name matches \`${OUTAGE:-$FIXED}\`." >&2
         exit 2
     }
     # shellcheck disable=SC2016  # for the inner shell
@@ -79,14 +81,15 @@ fixed() {
     record "$work"/*.json
     cat "$work"/*.json | jq -rs --rawfile all "$work/all" --rawfile chosen "$work/chosen" '
         (map(.outages[]) | INDEX(.outage)) as $played
-        | $all | split("\n")[] | split("\t") | select(.[2] | IN($chosen | split("\n")[])) as [$_, $expected, $outage]
-        | ($played[$outage].verdict // "no verdict") | select(IN($expected | split(" ")[]) | not)
-        | "\($outage): expected \($expected), got \(.)"' | grep . >&2 && ended=1
+        | $all | split("\n")[] | split("\t") | select(.[2] | IN($chosen | split("\n")[])) as [$_, $expected, $outage, $reaches]
+        | $played[$outage]
+        | (.verdict // "no verdict" | select(IN($expected | split(" ")[]) | not) | "\($outage): expected \($expected), got \(.)"),
+          (($reaches // "" | split(" ")) - (.steps // {} | keys) | .[] | "\($outage): it did not run \(.)")' | grep . >&2 && ended=1
     jq -r '.outages[].kept + "/state"' "$work"/*.json | xargs -d '\n' python3 tests/scripts/plain_words.py "$REFLOAT_BIN" || ended=1
-    [ "$FIXED" != . ] || [ "$name" = patroni ] || [ "$name" = stack ] || steps
+    [ "${FIXED-}" != . ] || [ "$name" = patroni ] || [ "$name" = stack ] || steps
 }
 
-# Writes which changing steps the last play of each fixed outage has run. Fails if a recovery ran in none.
+# Writes which changing steps the last play of each fixed outage has run.
 steps() {
     list=tests/outages/steps/$name.txt
     jq -rs --rawfile all "$work/all" '
@@ -95,18 +98,14 @@ steps() {
         | "\(.[0].key): ran \($steps | map(select(.ran)) | length) of \($steps | length)",
           ($steps[] | select(.ran | not) | "  not \(.step)")' "$details" >"$list"
     grep -v '^ ' "$list"
-    for book in $(recoveries 'destructive|reversible'); do
-        case $book in "$system"/kubernetes-* | "$system"/proof) continue ;; "$system"/*) ;; *) continue ;; esac
-        grep -q "^$book:" "$list" || { echo "No fixed outage runs $book." >&2 && ended=1; }
-    done
 }
 
-recoveries() { # RISKS
-    grep -lE "^risk: ($1)" runbooks/*/*.yaml | sed 's,^runbooks/,,; s,\.yaml$,,'
+destructive() {
+    grep -l '^risk: destructive' runbooks/*/*.yaml | sed 's,^runbooks/,,; s,\.yaml$,,'
 }
 
 table() { # JQ, which gets the results and prints lists of cells
-    jq -rRs --arg name "$name" --arg destructive "$(recoveries destructive)" --arg campaign "${CAMPAIGN:-aa48450c}" '
+    jq -rRs --arg name "$name" --arg destructive "$(destructive)" --arg campaign "${CAMPAIGN:-aa48450c}" '
         def count(condition): map(select(condition)) | length;
         def verdicts: "healthy", "announced_loss", "lost_by_faults", "handed_over", "stuck", "false", "harm", "error";
         def counts: length, (verdicts as $verdict | count(.verdict == $verdict));
@@ -127,7 +126,7 @@ show() { # NAME HEAD JQ
     [ -z "${MARKDOWN-}" ] || [ -z "$1" ] || sh tests/scripts/table.sh "$1" "$MARKDOWN" <"$work/table"
 }
 
-if [ -n "${FIXED-}" ]; then
+if [ -n "${FIXED-}${OUTAGE-}" ]; then
     prepare
     fixed
     exit "$ended"

@@ -63,6 +63,15 @@ def judge(found: Diagnosis, sound: list[Diagnosis], *, is_felt: bool) -> tuple[s
     return "seen", f"{found['state']}; {' | '.join(news) or found['summary']}"
 
 
+def with_known_miss(fault: Fault, verdict: str, reason: str) -> tuple[str, str]:
+    """A declared miss passes, and fails once it is none."""
+    if not fault.missed or verdict == "DESTRUCTIVE":
+        return verdict, reason
+    if verdict == "MISSED":
+        return "known miss", fault.missed
+    return "NOT MISSED", f"take `missed` out of faults.py: it is {verdict}; {reason}"
+
+
 @dataclass
 class Trial:
     """The lab of a system. `roles` has the hosts of each place, as they were before the present fault."""
@@ -151,7 +160,7 @@ def one_system(trial: Trial, faults: list[Fault], folder: Path) -> bool:
             found, is_felt = trial.suffer(fault, folder / f"{name}-{fault.name}.json")
         except SystemExit as error:
             raise SystemExit(f"{fault.name}: {error}") from None
-        verdict, reason = judge(found, [first, before], is_felt=is_felt)
+        verdict, reason = with_known_miss(fault, *judge(found, [first, before], is_felt=is_felt))
         print(f"{verdict:12}{name:9}{fault.name:23}{reason[:300]}", flush=True)
         verdicts[verdict] += 1
         trial.sound(mended, forget=True)

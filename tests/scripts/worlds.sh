@@ -1,14 +1,14 @@
 #!/bin/sh
 # `make worlds`: what the runbooks for Consul do on hosts as real fleets have them.
 #
-# A world is one deviation from our own lab, as a few lines of shell that root runs on each host: tests/scripts/worlds/NAME.sh, and
-# where people sit: NAME.controller.sh. In each world every runbook is run on a healthy cluster, where no recovery may get
-# past its guards, and then consul/quorum-loss on a broken one, which it recovers, or refuses before the first change with
-# the cause.
+# A file tests/scripts/worlds/NAME.sh makes one difference from our own lab, as root on each host, and NAME.controller.sh where
+# people sit. A world has one or several of them, as NAME+NAME. In each world every runbook is run on a healthy cluster, where no
+# recovery may get past its guards, and then consul/quorum-loss on a broken one, which it recovers, or refuses before the first
+# change with the cause.
 #
 # BOOKS=NAME,... names runbooks; `broken` is quorum-loss on the broken cluster.
-# ONLY=NAME,... names worlds; JOBS is how many labs are up at once (4); MARKDOWN is a file with the table, in which the rows
-# of these worlds are replaced; REFLOAT_BIN is a refloat that is built.
+# ONLY=WORLD,... names worlds (those of worlds/merged.txt); JOBS is how many labs are up at once (4); MARKDOWN is a file with the
+# table, in which the rows of these worlds are replaced; REFLOAT_BIN is a refloat that is built.
 # What was said is kept in target/worlds.
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
@@ -42,16 +42,20 @@ rolling-restart|done|-p only=consul-3
 END
 }
 
-all_worlds() {
-    for file in tests/scripts/worlds/*.sh; do
-        name=$(basename "$file" .sh)
-        case $name in *.controller) ;; *) echo "$name" ;; esac
+differences() {
+    basename -s .sh tests/scripts/worlds/*.sh | grep -v '\.controller$'
+}
+
+# The scripts of a world, each in a shell of its own.
+scripts() { # WORLD SUFFIX
+    for part in $(echo "$1" | tr + ' '); do
+        [ ! -e "tests/scripts/worlds/$part.$2" ] || printf '(\n:\n%s\n)\n' "$(cat "tests/scripts/worlds/$part.$2")"
     done
 }
 
-# The values of the lines `# KEY: VALUE` of a world's file.
+# The values of the lines `# KEY: VALUE` of a world's files.
 of_world() { # WORLD KEY
-    sed -n "s/^# $2: //p" "tests/scripts/worlds/$1.sh"
+    scripts "$1" sh | sed -n "s/^# $2: //p"
 }
 
 # ---- one world
@@ -149,7 +153,7 @@ on_broken() {
         if ! on consul-1 'runs; has_old_key; takes_new_key; voters 1'; then
             found broken WRONG "it says that it recovered, and did not: $(tail -n 1 "$logs/lab.log")"
         elif [ -n "$(of_world "$world" refuses)" ]; then
-            found broken WRONG "recovers, and tests/scripts/worlds/$world.sh says that it refuses"
+            found broken WRONG "recovers, and the world says that it refuses"
         else
             found broken ok recovers
         fi
@@ -162,8 +166,7 @@ on_broken() {
 
 # What a world changes where people sit: a script of its own, in the folder of the lab's inventory and ssh_config.
 here() {
-    script=tests/scripts/worlds/$world.controller.sh
-    [ ! -e "$script" ] || lab run -- env -C "$lab_dir/lab" bash -euc "$(cat "$script")" >>"$logs/lab.log" 2>&1
+    lab run -- env -C "$lab_dir/lab" bash -euc "$(scripts "$world" controller.sh)" >>"$logs/lab.log" 2>&1
 }
 
 one_world() {
@@ -175,7 +178,7 @@ one_world() {
     trap 'lab down >/dev/null 2>&1 || true; rm -rf "$lab_dir"' EXIT
     trap 'exit 130' INT TERM HUP
     began=$(date +%s)
-    kit=$(of_world "$world" lab)
+    kit=$(of_world "$world" lab | head -n 1)
     manager=''
     case $kit in systemd*) manager=--systemd ;; esac
     kit=${kit#* }
@@ -187,7 +190,7 @@ one_world() {
     elif [ $code != 0 ]; then
         found lab WRONG "no lab: $(tail -n 1 "$logs/lab.log")"
     elif ! on_all "old_life
-$(cat "tests/scripts/worlds/$world.sh")
+$(scripts "$world" sh)
 new_life" || ! here; then
         found lab WRONG "the world cannot be made: $(tail -n 1 "$logs/lab.log")"
     elif ! on consul-1 begin || ! on_all remember; then
@@ -211,7 +214,7 @@ new_life" || ! here; then
             sed -i 's/|WRONG|/|open|/' "$logs/result"
         else
             ended=WRONG
-            found "$world" WRONG "all is as expected, and tests/scripts/worlds/$world.sh says that something is open"
+            found "$world" WRONG "all is as expected, and the world says that something is open"
         fi
     fi
     printf '%-30s %4d s  %s\n' "$world" $(($(date +%s) - began)) "$ended"
@@ -244,7 +247,7 @@ export REFLOAT_BIN WORLDS_TARGET="$target"
 if [ -n "${ONLY-}" ]; then
     worlds=$(echo "$ONLY" | tr , '\n')
 else
-    worlds=$(all_worlds)
+    worlds=$(grep -v '^#' tests/scripts/worlds/merged.txt)
 fi
 for world in $worlds; do
     for program in $(of_world "$world" program); do sh tests/scripts/programs.sh "$program" >/dev/null; done
@@ -253,9 +256,9 @@ total=$(echo "$worlds" | wc -l)
 ended=0
 echo "$worlds" | xargs -P "${JOBS:-4}" -n 1 sh "$0" one || ended=1
 
-# ---- the table: a line of each world that was run, and the old line of each other one
+# ---- the table: a line of each difference that was tried, and the old line of each other one
 
-row() { # WORLD
+row() { # DIFFERENCE WORLD
     awk -F '|' -v OFS=' | ' -v world="$1" -v who="$(of_world "$1" who)" -v title="$(sed -n '2s/^# //p' "tests/scripts/worlds/$1.sh")" \
         -v open="$(of_world "$1" open)" '
         $2 == "open" { $3 = "not yet: " open }
@@ -267,12 +270,13 @@ row() { # WORLD
             for (i = 1; i <= n; i++) others = others (i > 1 ? "; " : "") books[says[i]] (says[i] == broken ? "likewise" : says[i])
             print "| [" world "](../tests/scripts/worlds/" world ".sh)", title, who, broken, (others ? others : "as in the plain lab") " |"
         }
-    ' "$target/worlds/$1/result"
+    ' "$target/worlds/$2/result"
 }
 
 if [ -n "${MARKDOWN-}" ] && [ $ended = 0 ]; then
-    for world in $(all_worlds); do
-        if echo "$worlds" | grep -qx "$world"; then row "$world"; else grep -F "| [$world](" "$MARKDOWN" || true; fi
+    for name in $(differences); do
+        world=$(echo "$worlds" | grep -Em 1 "(^|\+)$name(\+|$)") || :
+        if [ -n "$world" ]; then row "$name" "$world"; else grep -F "| [$name](" "$MARKDOWN" || true; fi
     done >"$target/worlds/rows"
     {
         echo '| world | what is different | who has it | without quorum | healthy |'
