@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 fn main() {
-    for path in ["runbooks", "templates", "src/frozen", "docs"] {
+    for path in ["runbooks", "templates", "docs"] {
         println!("cargo::rerun-if-changed={path}");
     }
     // The tests start the program thousands of times. At a fixed address, the loader need not relocate half a million pointers.

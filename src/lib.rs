@@ -38,10 +38,9 @@ use include_dir::{Dir, include_dir};
 
 static RUNBOOKS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/runbooks");
 static TEMPLATES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/templates");
-static FROZEN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/src/frozen");
 
 /// Gives the engine the products and the built-in files. Call it before you load a runbook.
 pub fn register() {
     inspect::register(systems::all());
-    text::built_in::install(&RUNBOOKS, &TEMPLATES, &FROZEN);
+    text::built_in::install(&RUNBOOKS, &TEMPLATES);
 }

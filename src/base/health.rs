@@ -37,7 +37,6 @@ impl Health {
 
 /// The findings of a runbook's survey, made before its check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Diagnosed")]
 pub struct DiagnosedState<T = String> {
     /// The name of the survey.
     pub survey: String,
@@ -97,7 +96,6 @@ impl DiagnosedState {
 
 /// A recovery that fits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Advised")]
 pub struct AdvisedRecovery<T = String> {
     /// The name of the runbook.
     pub runbook: String,

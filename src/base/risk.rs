@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 /// The risks of a survey. They never change its state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Risks")]
 pub struct Risks<T = String> {
     /// The risks, also those that are accepted.
     #[serde(rename = "risks", default = "Vec::<Risk<T>>::new")]
@@ -24,7 +23,6 @@ pub struct Risks<T = String> {
 
 /// Something to mend while there is time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "FoundRisk")]
 pub struct Risk<T = String> {
     pub code: String,
     pub hosts: Vec<String>,
@@ -45,7 +43,6 @@ pub struct Risk<T = String> {
 
 /// A risk that is neither found nor ruled out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "UncheckedRisk")]
 pub struct UncheckedRisk<T = String> {
     pub code: String,
     pub hosts: Vec<String>,

@@ -46,7 +46,6 @@ impl UncheckedStep {
 /// Why a step is unchecked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[schemars(rename = "Gap")]
 pub enum UncheckedReason {
     RuledOut,
     Unreachable,

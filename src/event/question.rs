@@ -1,7 +1,6 @@
 //! Questions to people, and their answers.
 
 use super::kind::{EventKind, GateAnswer};
-use super::legacy;
 use super::question_key::QuestionKey;
 use refloat_base::secret::Redacted;
 
@@ -28,10 +27,9 @@ pub struct RecordedQuestion {
 }
 
 impl RecordedQuestion {
-    /// Whether its answer counts for a question that is due now.
+    /// Whether its answer counts for a question that is due now. One without a key is asked again if its wording has changed.
     pub fn is_same(&self, due: &Self) -> bool {
-        self.step == due.step
-            && if self.key.is_some() { self.key == due.key } else { legacy::same_question(&self.message, &due.message) }
+        self.step == due.step && if self.key.is_some() { self.key == due.key } else { self.message == due.message }
     }
 
     /// The person and the text of the answer, if it was accepted.

@@ -208,7 +208,6 @@ impl RunEnd {
 /// Run or dry run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[schemars(rename = "Mode")]
 pub enum RunMode {
     /// Changes hosts.
     Run,

@@ -21,7 +21,6 @@ pub struct UnknownState;
 /// A run in a list. Everything in it follows from the events of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[expect(clippy::struct_excessive_bools, reason = "they are keys of its JSON, each on its own")]
-#[schemars(rename = "Listed")]
 pub struct ListedRun {
     /// Its ID.
     #[schemars(with = "String")]

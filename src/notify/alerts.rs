@@ -74,9 +74,6 @@ pub(super) fn update(
     for (index, alert) in open.iter_mut().enumerate() {
         for old in &alert.findings {
             known.insert(old.identity(), index);
-            for new in found.iter().filter(|new| old.is_continued_by(new, &found)) {
-                known.entry(new.identity()).or_insert(index);
-            }
         }
         alert.findings.retain(|one| !proof.ends(one) && !repeated.contains(&(one.identity(), one.check)));
     }

@@ -10,8 +10,9 @@ use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::reason::{Reason, ReasonCode, stored_code};
+use refloat_base::unmet::lasting;
 use refloat_base::words::clip;
-use refloat_event::{RunState, Symptom, legacy};
+use refloat_event::{RunState, Symptom};
 
 /// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
 pub(super) const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
@@ -152,7 +153,7 @@ impl RunbookCheck<'_> {
                 (Topic::Unreachable, _) => String::new(),
                 (Topic::Outage | Topic::Degraded, _) => self.runbook.to_owned(),
                 (_, Some(code)) => format!("{code} {}", reason.subject.as_deref().unwrap_or_default()),
-                (_, None) => legacy::gist(&reason.text),
+                (_, None) => lasting(&reason.text),
             },
             code: reason.code,
             host: host.map(str::to_owned),
@@ -212,17 +213,5 @@ impl Finding {
     /// Whether it is an outage that only a survey has found. Then `runbook` is that survey.
     pub(super) fn is_of_survey(&self) -> bool {
         self.topic == Topic::Outage && self.cause.starts_with(SURVEY)
-    }
-
-    /// Whether a release without codes stored this, and `new` is the same finding. If no sentence of the round is the
-    /// stored one, it may have been reworded, and the finding in the same place of the same check takes over.
-    pub(super) fn is_continued_by(&self, new: &Self, round: &[Self]) -> bool {
-        let is_here = |one: &Self| (one.topic, &one.host) == (self.topic, &self.host);
-        let says_the_same = |one: &Self| is_here(one) && legacy::gist(&one.reason) == self.cause;
-        let is_reworded =
-            || is_here(new) && (new.check, new.leads) == (self.check, self.leads) && !round.iter().any(says_the_same);
-        self.code.is_none()
-            && matches!(self.topic, Topic::Blocked | Topic::Invalid)
-            && (says_the_same(new) || is_reworded())
     }
 }

@@ -38,7 +38,6 @@ pub struct Message {
 
 /// The subject of a message, as far as it decides which channels get it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "About")]
 pub struct MessageScope {
     /// A server's name for the inventory.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -47,10 +47,6 @@ pub(super) struct Told {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Known {
     seq: u64,
-    /// These three are stored for servers of earlier releases, which read the same document.
-    runbook: String,
-    inventory: String,
-    sources: Vec<String>,
     /// Its state and its duration, which a resume or an undo changes, and a note or a duty does not.
     end: (String, Option<u64>),
     ended: Timestamp,
@@ -124,12 +120,9 @@ impl Told {
 }
 
 impl Known {
-    fn of(NotifiedRun { row, inventory, .. }: &NotifiedRun) -> Self {
+    fn of(NotifiedRun { row, .. }: &NotifiedRun) -> Self {
         Self {
             seq: row.seq,
-            runbook: row.runbook.clone(),
-            inventory: inventory.clone(),
-            sources: row.inventory.clone(),
             end: (row.state.clone(), row.millis),
             ended: row.ended(),
             is_failing: false,

@@ -20,7 +20,7 @@ const SERVICES: [&str; 5] = ["mail", "slack", "teams", "pagerduty", "webhook"];
 
 /// The settings of a project.
 #[derive(Debug, Deserialize, JsonSchema)]
-#[schemars(rename = "Config", deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct ProjectConfig {
     /// The inventory of commands without `-i`: a file, folder, program or list of hosts, or several.
     #[serde(default)]
@@ -53,7 +53,6 @@ impl ProjectConfig {
 /// Channels, by names of your choice.
 #[derive(Clone, Deserialize, JsonSchema)]
 #[serde(transparent)]
-#[schemars(rename = "Settings")]
 pub struct NotifySettings(#[schemars(with = "IndexMap<String, Sp<Channel>>")] Tree);
 
 /// Without the URLs, which may be secrets.

@@ -86,7 +86,7 @@ impl ChannelValue {
 
 /// The source of a secret.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(rename = "Secret", deny_unknown_fields, transform = env_or_file)]
+#[schemars(deny_unknown_fields, transform = env_or_file)]
 pub struct ChannelSecret {
     /// The name of an environment variable.
     env: Option<String>,

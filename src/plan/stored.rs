@@ -21,7 +21,7 @@ use super::limit::HostLimit;
 use super::params::Resolved;
 use super::stored_hosts::{StoredHost, Values};
 
-/// The supported format versions. Each has what older releases would ignore: 3 has `shared`, 4 has `hooks`, and 5 has
+/// The formats that can be read; the last is written. 3 has `shared`, 4 has `hooks`, and 5 has
 /// [`ShellRules::Strict`] and a `use` that inherits.
 pub(super) const VERSIONS: [u32; 4] = [2, 3, 4, STRICT_SINCE];
 pub(super) const STRICT_SINCE: u32 = 5;

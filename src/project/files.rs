@@ -18,11 +18,30 @@ const SERVER: &str = "serve.yaml";
 const PART: &str = ".part.yaml";
 /// The folder for the parts of an area.
 const PARTS: &str = "parts";
-/// The built-in parts of the area `raft` that users may include, as `docs/raft.md` lists them. All others are private.
-const PUBLIC_PARTS: &str = "agree-to-force backup causes compare-copies confirm-loss copies fence-holds fence-late \
-    fence-now fence-reachable gossip-names keep-copies lost lost-is-down may-fence may-force may-start minority \
-    move-returned must-force not-needed note-last-entry pods read-copies safe-to-force stop stop-returned \
-    without-silent write-peers";
+/// The built-in parts that users may include, as `docs/raft.md` lists them. All others are private.
+const PUBLIC_PARTS: [&str; 21] = [
+    "raft/agree-to-force",
+    "raft/backup",
+    "raft/causes",
+    "raft/copies",
+    "raft/fence-holds",
+    "raft/fence-reachable",
+    "raft/gossip-names",
+    "raft/keep-copies",
+    "raft/lost",
+    "raft/lost-is-down",
+    "raft/may-fence",
+    "raft/may-force",
+    "raft/may-start",
+    "raft/move-returned",
+    "raft/must-force",
+    "raft/note-last-entry",
+    "raft/pods",
+    "raft/stop",
+    "raft/stop-returned",
+    "raft/without-silent",
+    "raft/write-peers",
+];
 /// The folder for the scripts of an area, and other files that are sent.
 const SCRIPTS: &str = "scripts";
 /// The folder for its tests and drills.
@@ -249,34 +268,20 @@ pub fn find_runbook(from: &Path, name: &Sp<String>, what: &str, diags: &Diagnost
 }
 
 /// Finds the part that a file includes. A built-in file gets only built-in parts: an older copy would not fit it.
-/// Users and frozen parts get the frozen text of a private part.
 pub(super) fn find_part(from: &Path, name: &Sp<String>, diags: &Diagnostics) -> Option<PathBuf> {
     let file = format!("{}{PART}", name.value);
-    let built_in_part = |folder: &str| {
-        places(Path::new(built_in::ROOT).join(folder).join(&file)).into_iter().find(|file| text::is_file(file))
-    };
-    let found = if built_in::is_frozen(from) {
-        built_in_part(built_in::FROZEN).or_else(|| built_in_part("runbooks"))
-    } else if built_in::is_below(from) {
-        built_in_part("runbooks")
+    let found = if built_in::is_below(from) {
+        places(Path::new(built_in::ROOT).join("runbooks").join(&file)).into_iter().find(|file| text::is_file(file))
     } else if name.value.split('/').all(text::is_kebab) {
         let found =
             nearest(from, |folder| [places(folder.join(&file)), places(folder.join("runbooks").join(&file))].concat());
-        let is_public = PUBLIC_PARTS.split(' ').any(|public| name.value.strip_prefix("raft/") == Some(public));
-        if found.as_deref().is_some_and(|file| is_public || !built_in::is_below(file)) {
-            return found;
-        }
-        let (frozen, private) =
-            (built_in_part(built_in::FROZEN), format!("the built-in part `{}` is private", name.value));
-        let help = "write a step `inspect`, `use` a built-in runbook, or copy one with its parts: `refloat runbooks copy NAME`";
-        if frozen.is_some() {
-            let message = format!("{private}; its last public text is used, and gets no more fixes");
-            diags.warning("frozen-part", name.span, message).help(help);
-        } else if found.is_some() {
-            diags.error("include", name.span, private).help(help);
+        if found.as_deref().is_some_and(built_in::is_below) && !PUBLIC_PARTS.contains(&name.value.as_str()) {
+            diags
+                .error("include", name.span, format!("the built-in part `{}` is private", name.value))
+                .help("write a step `inspect`, `use` a built-in runbook, or copy one with its parts: `refloat runbooks copy NAME`");
             return None;
         }
-        frozen
+        found
     } else {
         None
     };

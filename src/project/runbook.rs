@@ -177,9 +177,7 @@ fn templates(
         for name in actions(book).flat_map(|action| action.files()).chain(scripts) {
             if let Some((file, content)) = beside(from(name), name, diags) {
                 let kept = templates.files.entry(kept_as(&name.value)).or_insert_with(|| Arc::clone(&content));
-                if is_superseded(name, kept) {
-                    *kept = content;
-                } else if *kept != content && !is_superseded(name, &content) {
+                if *kept != content {
                     two_files(name, diags);
                 }
                 if !files.contains(&file) {
@@ -189,12 +187,6 @@ fn templates(
         }
     }
     templates
-}
-
-/// Whether a script is a copy of a built-in one that has been corrected since its release.
-fn is_superseded(name: &str, content: &[u8]) -> bool {
-    use refloat_text::built_in::{FROZEN, ROOT, get};
-    get(&Path::new(ROOT).join(FROZEN).join("raft/scripts").join(name)) == Some(content)
 }
 
 /// Every action of the runbook's own steps and of their undo steps.
@@ -246,5 +238,5 @@ fn unreadable(name: &Sp<String>, why: String, diags: &Diagnostics) {
 /// A plan keeps files by the names that are written, so one name cannot stand for two.
 fn two_files(name: &Sp<String>, diags: &Diagnostics) {
     let message = format!("this runbook and its parts have two files `{}`", name.value);
-    diags.error("include", name.span, message).help("rename one of them");
+    diags.error("include", name.span, message).help("rename one of them, or delete your copy if the other is built in");
 }

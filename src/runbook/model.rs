@@ -99,7 +99,6 @@ pub struct Target {
 /// What a runbook may do to the world.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[schemars(rename = "Risk")]
 pub enum RiskLevel {
     /// The runbook changes nothing.
     ReadOnly,
@@ -138,7 +137,6 @@ pub enum OnFailure {
 /// What an unreachable host means.
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[schemars(rename = "Reach")]
 pub enum ReachPolicy {
     /// The step fails.
     #[default]

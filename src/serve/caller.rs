@@ -10,7 +10,6 @@ pub use refloat_base::health::area;
 /// A set of permissions. Every role includes `view`, and `run` includes `check`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[schemars(rename = "Role")]
 pub enum AccessRole {
     /// Read the board, runbooks and runs.
     View,

@@ -28,7 +28,7 @@ use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 
 /// The settings of `refloat serve`. Runbooks and inventories are looked for in the working folder.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
-#[schemars(rename = "Settings", deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct ServeSettings {
     /// IP address and port; by default `127.0.0.1:7380`. Any address but loopback needs logins and TLS.
     pub listen: Option<Sp<String>>,

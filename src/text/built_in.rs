@@ -11,18 +11,14 @@ use include_dir::Dir;
 pub const ROOT: &str = "built-in:";
 
 const FOLDERS: [&str; 2] = ["runbooks", "templates"];
-/// The folder of the released parts that are now private. Its files can be read, and are in no list.
-pub const FROZEN: &str = "frozen";
 
 type Files = BTreeMap<PathBuf, &'static [u8]>;
 
 static FILES: OnceLock<Files> = OnceLock::new();
-static FROZEN_FILES: OnceLock<Files> = OnceLock::new();
 
 /// Takes the folders that the program holds. Only the first call counts.
-pub fn install(runbooks: &'static Dir<'static>, templates: &'static Dir<'static>, frozen: &'static Dir<'static>) {
+pub fn install(runbooks: &'static Dir<'static>, templates: &'static Dir<'static>) {
     FILES.get_or_init(|| from_program(vec![(FOLDERS[0], runbooks), (FOLDERS[1], templates)]));
-    FROZEN_FILES.get_or_init(|| from_program(vec![(FROZEN, frozen)]));
 }
 
 fn from_program(mut folders: Vec<(&str, &'static Dir<'static>)>) -> Files {
@@ -61,10 +57,6 @@ pub fn is_below(path: &Path) -> bool {
     path.starts_with(ROOT)
 }
 
-pub fn is_frozen(path: &Path) -> bool {
-    path.strip_prefix(ROOT).is_ok_and(|inside| inside.starts_with(FROZEN))
-}
-
 pub fn get(path: &Path) -> Option<&'static [u8]> {
     if !is_below(path) {
         return None;
@@ -78,8 +70,7 @@ pub fn get(path: &Path) -> Option<&'static [u8]> {
             plain.push(part);
         }
     }
-    let files = if is_frozen(&plain) { FROZEN_FILES.get()? } else { all() };
-    files.get(&plain).copied()
+    all().get(&plain).copied()
 }
 
 /// The paths of all built-in files, in order.

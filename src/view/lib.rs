@@ -107,7 +107,6 @@ pub struct RunbookView {
 
 /// A name with a text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[schemars(rename = "Named")]
 pub struct NamedText {
     /// The name.
     pub name: String,
@@ -169,7 +168,6 @@ impl StepView {
 /// A line of a step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[schemars(rename = "Line")]
 pub enum StepLine {
     /// A sentence.
     Say(String),
@@ -285,7 +283,6 @@ pub struct BlastRadius {
 
 /// Hosts, as far as they are known.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[schemars(rename = "Affected")]
 pub struct AffectedHosts {
     /// By name.
     pub hosts: IndexSet<String>,

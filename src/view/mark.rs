@@ -7,7 +7,6 @@ use serde::Serialize;
 /// The status of a line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[schemars(rename = "Mark")]
 pub enum StatusMark {
     /// Success.
     Good,

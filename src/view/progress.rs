@@ -7,7 +7,6 @@ use super::mark::StatusMark;
 
 /// The progress of a run. Groups do not count as steps.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-#[schemars(rename = "Progress")]
 pub struct RunProgress {
     /// The number of the current step, from 1; 0 before the first one.
     pub step: usize,

@@ -25,7 +25,6 @@ pub struct RecoveryMonth {
 
 /// Several durations in short.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Durations")]
 pub struct DurationSummary {
     /// The number of durations.
     pub count: usize,

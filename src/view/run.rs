@@ -199,7 +199,6 @@ impl StageRun<'_> {
 
 /// In milliseconds since the start of the run, without the pauses before it was resumed.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
-#[schemars(rename = "Period")]
 pub struct RunPeriod {
     /// Its beginning.
     pub from: u64,
@@ -298,7 +297,6 @@ pub struct HostColumn {
 
 /// The outcome of a step on a host; of several items, the worst.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
-#[schemars(rename = "Cell")]
 pub struct OutcomeCell {
     /// The status of the outcome.
     pub mark: StatusMark,
@@ -374,7 +372,6 @@ impl RunView {
 
 /// An answer of a dry run: `ready: no`.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[schemars(rename = "Answer")]
 pub struct CheckAnswer {
     /// The question.
     pub name: &'static str,

@@ -165,24 +165,8 @@ fn an_unmet_need_is_one_error_at_the_include() {
     needing(RUNBOOK, "{ step: [ before ] }").ends(3, "validate r.yaml").is(3, "did you mean `steps`");
 }
 
-/// A project that includes two released parts: `consul/access` has another text now, and `consul/settings` is gone.
-fn with_frozen_part() -> TestEnv {
-    let env = TestEnv::with_runbook("");
-    env.write("runbooks/doc/old.yaml", include_str!("../fixtures/frozen-part.yaml"));
-    env
-}
-
 #[test]
-fn a_private_part_has_its_released_text() {
-    let env = with_frozen_part();
-    assert!(env.ends(0, "validate doc/old").err.contains("[frozen-part]"));
-    env.ends(0, "plan doc/old -i i.yaml --out plan.json");
-    assert!(env.read("plan.json").contains("for agents.sh and raft.sh"));
-    assert_eq!(env.ends(0, "validate consul/quorum-loss").err, "");
-}
-
-#[test]
-fn an_unreleased_part_is_refused_until_it_is_copied() {
+fn a_private_part_is_refused_until_it_is_copied() {
     let env = TestEnv::with_runbook("runbook: a/b\nrisk: destructive\nsteps: [ { include: raft/give-up } ]\n");
     env.ends(3, "validate r.yaml").is(3, "`raft/give-up` is private");
     env.ends(0, "runbooks copy consul/quorum-loss");
@@ -190,25 +174,17 @@ fn an_unreleased_part_is_refused_until_it_is_copied() {
 }
 
 #[test]
-fn a_bundle_keeps_old_and_new_parts_apart() {
-    for is_copied in [false, true] {
-        let env = with_frozen_part();
-        if is_copied {
-            env.write(
-                "runbooks/consul/access.part.yaml",
-                include_str!("../../src/frozen/consul/parts/access.part.yaml"),
-            );
-            env.write(
-                "runbooks/consul/settings.part.yaml",
-                include_str!("../../src/frozen/consul/parts/settings.part.yaml"),
-            );
-        }
-        env.write("small", "#!/bin/sh\n");
-        env.ends(0, "bundle b.tar.gz -i i.yaml --binary small");
-        assert!(Command::new("tar").args(["xzf", "b.tar.gz"]).current_dir(env.root()).capture().success());
-        let said =
-            env.command(&["validate", "doc/old", "consul/quorum-loss"]).current_dir(env.path("refloat")).capture();
-        assert!(said.success(), "{said:?}");
-        assert!(env.path("refloat/built-in/runbooks/consul/quorum-loss.yaml").exists());
-    }
+fn a_bundle_keeps_changed_and_built_in_parts_apart() {
+    let env = TestEnv::with_runbook("");
+    env.write("runbooks/consul/late-fence.part.yaml", "part: consul/late-fence\nsteps: [ { id: own, note: Ours. } ]\n");
+    env.write(
+        "runbooks/doc/own.yaml",
+        "runbook: doc/own\nrisk: read-only\nsteps: [ { include: consul/late-fence } ]\n",
+    );
+    env.write("small", "#!/bin/sh\n");
+    env.ends(0, "bundle b.tar.gz -i i.yaml --binary small");
+    assert!(Command::new("tar").args(["xzf", "b.tar.gz"]).current_dir(env.root()).capture().success());
+    let said = env.command(&["validate", "doc/own", "consul/quorum-loss"]).current_dir(env.path("refloat")).capture();
+    assert!(said.success(), "{said:?}");
+    assert!(env.path("refloat/built-in/runbooks/consul/quorum-loss.yaml").exists());
 }

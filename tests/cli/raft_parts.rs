@@ -22,14 +22,6 @@ fn a_forced_quorum_keeps_its_guards() {
 }
 
 #[test]
-fn the_older_parts_keep_their_guards() {
-    let env = scaffold();
-    env.write(RUNBOOK, include_str!("../fixtures/raft-parts/older.yaml"));
-    env.write(TEST, &env.read(TEST).replace("agents.sh:", "raft.sh: { stdout: \"null\" }\n      agents.sh:"));
-    env.ends(0, "test");
-}
-
-#[test]
 fn a_start_asks_and_names_causes() {
     let env = TestEnv::with_runbook("");
     env.write("runbooks/shop/start.yaml", include_str!("../fixtures/raft-parts/start.yaml"));

@@ -143,23 +143,19 @@ fn skip_by_operator_is_reported() {
 
 #[test]
 fn votes_count_after_resume() {
-    for old in [false, true] {
-        let run = LocalRun::with("\n  - { id: sure, confirm: { message: Sure?, type: sure, approvers: 1 } }\n");
-        let going = run.spawn("run", &mut run.line(&format!("{RUN} {}", confirm(&run, "sure"))));
-        going.says("out", "refloat approve");
-        drop(going);
-        let run = moved(&run, "approval_asked", |events| {
-            let asked = events.last().expect("an event").clone();
-            let old_id =
-                json!(Digest::of(json!([events[0]["run"], "sure", [], asked["message"], {}, null]).to_string()));
-            events.iter_mut().for_each(if old { untype } else { reword });
-            events.push(json!({
-                "seq": events.len() + 1, "at": asked["at"], "event": "voted", "step": "sure", "by": "april",
-                "question": if old { &old_id } else { &asked["question"] }, "approved": true, "reason": "I read it",
-            }));
-        });
-        run.spawn("resume", &mut run.line("resume")).end().is(0, "every step is done");
-    }
+    let run = LocalRun::with("\n  - { id: sure, confirm: { message: Sure?, type: sure, approvers: 1 } }\n");
+    let going = run.spawn("run", &mut run.line(&format!("{RUN} {}", confirm(&run, "sure"))));
+    going.says("out", "refloat approve");
+    drop(going);
+    let run = moved(&run, "approval_asked", |events| {
+        let asked = events.last().expect("an event").clone();
+        events.iter_mut().for_each(reword);
+        events.push(json!({
+            "seq": events.len() + 1, "at": asked["at"], "event": "voted", "step": "sure", "by": "april",
+            "question": asked["question"], "approved": true, "reason": "I read it",
+        }));
+    });
+    run.spawn("resume", &mut run.line("resume")).end().is(0, "every step is done");
 }
 
 #[test]

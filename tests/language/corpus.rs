@@ -128,8 +128,6 @@ const ELSEWHERE: &[&str] = &[
     "runbooks-unreadable",
     // plan::restore::tests::a_plan_of_another_form_is_refused: it speaks of what lies in the journal
     "stored-plan",
-    // shells::undo_none_needs_no_why: it is only listed, for runbooks that allow it
-    "undo-why",
 ];
 
 /// A code is in the table before it is used: what no test runs into is found by reading.

@@ -295,5 +295,5 @@ fn number_reaches_the_interpreter() {
 
 #[test]
 fn undo_none_needs_no_why() {
-    assert_codes(&[("run: a\nundo: none", ""), ("run: a\nundo: none # refloat: allow(undo-why) it only reads", "")]);
+    assert_codes(&[("run: a\nundo: none", "")]);
 }

@@ -205,11 +205,9 @@ def fields(file: str, name: str) -> Iterator[list[str]]:
     body = re.search(rf"^pub (?:struct|enum) {name} \{{\n(.*?)^\}}", read(f"src/{file}"), re.DOTALL | re.MULTILINE)
     if not body:
         sys.exit(f"src/{file} has no type {name}")
-    for above, field, rest in re.findall(r"((?:    (?:///|#).*\n)*)    (?:pub )?(\w+)(.*)\n", body[1]):
+    for above, field in re.findall(r"((?:    (?:///|#).*\n)*)    (?:pub )?(\w+).*\n", body[1]):
         comment = " ".join(re.findall(r"/// (.*)", above)).replace("`None`", "null")
-        if shared := re.fullmatch(r": (?:crate::raft::)?(force|restart|seed)::(\w+Targets),", rest):
-            yield from fields(f"systems/raft/{shared[1]}.rs", shared[2])
-        elif "serde(skip)" not in above:
+        if "serde(skip)" not in above:
             if not comment:
                 sys.exit(f"src/{file}: give `{field}` of {name} a doc comment, for the manual")
             renamed = re.search(r'serde\(rename = "(\w+)"', above)
@@ -218,12 +216,7 @@ def fields(file: str, name: str) -> Iterator[list[str]]:
 
 
 def outputs() -> str:
-    text = "".join(f"{title}\n\n" + table(["name", "meaning"], fields(file, name)) for title, file, name in TYPES)
-    for system, product in SYSTEMS.items():
-        text += f"## inspect: {product}\n\n"
-        for column, file, name in (("way", "inputs", "Way"), ("target", "outputs", "Targets")):
-            text += table([column, "meaning"], fields(f"systems/{system}/{file}.rs", system.title() + name))
-    return text
+    return "".join(f"{title}\n\n" + table(["name", "meaning"], fields(file, name)) for title, file, name in TYPES)
 
 
 def cause_codes(program: str, system: str) -> set[str]:

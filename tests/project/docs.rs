@@ -174,48 +174,21 @@ fn every_link_leads_somewhere() {
     }
 }
 
-/// The pages of version 0.4.0.
-const RELEASED_TOPICS: &str = "access ansible api approvals architecture assistants board causes checks cluster-runbooks \
-    consul containers diagnose drills environment etcd facts file-keys from-a-wiki getting-started glossary hooks \
-    how-it-is-tested incident inspect install inventories journal-store journal keys labs language limits logs metrics \
-    nomad notifications on-call outages outputs performance postgres-failover prepare privilege quorum raft reasons \
-    reference reports restore results risks safety schedules security serve templates testing upgrading vault versions \
-    writing-runbooks";
-
-/// The released pages that were merged into others, with the anchors that they had.
-const MERGED_TOPICS: [(&str, &str); 3] = [
-    ("labs", "labs-and-kits power-and-reboots new-addresses kits a-whole-kit commands names"),
-    ("logs", "logs a-slow-or-failed-connection spans json-logs-of-the-server secrets"),
-    ("schedules", "schedules-and-jobs jobs when-a-server-stops"),
-];
-
 /// What `refloat help` prints for a topic.
 fn help_page(env: &TestEnv, topic: &str) -> Page {
     Page { name: topic.to_owned(), text: env.ends(0, &format!("help {topic}")).out }
 }
 
 #[test]
-fn released_topics_open_their_page() {
+fn each_listed_topic_opens_its_page() {
     let env = TestEnv::new();
     let listed = help_page(&env, "topics").text;
-    let listed: Vec<&str> = listed.lines().filter_map(|line| line.split_whitespace().next()).collect();
-    for topic in RELEASED_TOPICS.split(' ') {
-        assert!(help_page(&env, &format!("{topic}.md")).text.starts_with("# "), "{topic}");
-        assert!(listed.iter().any(|name| name.trim_end_matches(".md") == topic), "{topic} is not listed");
-    }
-}
-
-#[test]
-fn merged_topics_keep_their_anchors() {
-    let env = TestEnv::new();
-    let book = fs::read_to_string(root().join(".config/book.toml")).expect("the settings of the site");
-    for (topic, anchors) in MERGED_TOPICS {
+    let topics: Vec<&str> = listed.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next()).collect();
+    assert!(topics.contains(&"language"));
+    for topic in topics {
         let page = help_page(&env, topic);
-        for heading in anchors.split(' ') {
-            assert!(has_heading(&page, heading), "{topic}#{heading}");
-            assert_eq!(help_page(&env, &format!("docs/{topic}.md#{heading}")).text, page.text);
-        }
-        assert!(book.contains(&format!("\"/{topic}.html\" = ")), "the site does not redirect {topic}");
+        assert!(page.text.starts_with("# "), "{topic}");
+        assert_eq!(help_page(&env, &format!("docs/{}.md#a-heading", topic.trim_end_matches(".md"))).text, page.text);
     }
 }
 
@@ -274,11 +247,11 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
     );
 }
 
-/// The text of all files in a folder and below it, without tests and frozen parts.
+/// The text of all files in a folder and below it, without tests.
 fn sources(folder: &Path) -> String {
     let entries = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
     entries
-        .filter(|path| !path.ends_with("tests") && !path.ends_with("frozen"))
+        .filter(|path| !path.ends_with("tests"))
         .map(|path| if path.is_dir() { sources(&path) } else { fs::read_to_string(path).unwrap_or_default() })
         .collect()
 }

@@ -7,7 +7,7 @@ PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
 cargo fmt --all --check
 # a macro declares these modules, so `cargo fmt` does not find them
 rustfmt --check --edition 2024 src/action/*.rs
-git ls-files -z '*.sh' .ci/run ':!src/frozen' ':!tests/fixtures/corpus/wrong' | xargs -0 shellcheck
+git ls-files -z '*.sh' .ci/run ':!tests/fixtures/corpus/wrong' | xargs -0 shellcheck
 # the other Python files are older than this check
 typed='benches/bundle.py benches/clusters.py benches/copy_file.py benches/outage.py tests/manual/generate.py tests/scripts/pager.py tests/scripts/plain_words.py
     tests/scripts/false_alarms.py tests/scripts/faults.py tests/scripts/labs.py tests/scripts/unknown_faults.py tests/scripts/nightly/*.py'

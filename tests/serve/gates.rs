@@ -164,7 +164,6 @@ fn another_server_can_cancel_an_interrupted_run_but_cannot_continue_it() {
     ends(&staging, &run, "detached");
     let post = |what: &str, body: Value| staging.post("ruth", &format!("/runs/{run}/{what}"), &body);
     post("resume", json!({ "retry_failed": true })).refused(409, "continue it where it was started");
-    post("notes", json!({ "text": " another process asked to cancel" })).refused(422, "cannot start with");
     post("cancel", json!({ "now": false })).json();
     let server = team.serve(&[]);
     server.wait_for("/jobs", |open| open["jobs"] == json!([]));

@@ -24,9 +24,6 @@ pub struct ManArgs {
 /// The topic that lists the others.
 const TOPICS: &str = "topics";
 
-/// The topics whose page is now a section of another page, and that page.
-const ALIASES: &[(&str, &str)] = &[("labs", "drills"), ("logs", "environment"), ("schedules", "serve")];
-
 /// Prints the page that `refloat help TOPIC` asks for, where the topic is no verb.
 pub fn topic(topic: &str, command: &Command, manual: &Dir<'_>) -> Exit {
     let pages = pages(manual);
@@ -57,8 +54,6 @@ pub fn topic(topic: &str, command: &Command, manual: &Dir<'_>) -> Exit {
 pub fn pages<'a>(manual: &'a Dir<'_>) -> Vec<(&'a str, &'a str)> {
     let page = |file: &'a File<'_>| Some((file.path().to_str()?.strip_suffix(".md")?, file.contents_utf8()?));
     let mut pages: Vec<_> = manual.files().filter_map(page).filter(|(name, _)| *name != "SUMMARY").collect();
-    let aliased = |(alias, name): &(&'a str, &str)| Some((*alias, page(manual.get_file(format!("{name}.md"))?)?.1));
-    pages.extend(ALIASES.iter().filter_map(aliased));
     pages.sort_unstable();
     pages
 }

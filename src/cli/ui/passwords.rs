@@ -29,6 +29,7 @@ pub struct PasswordArgs {
     #[arg(short = 'K', long)]
     ask_become_pass: bool,
     /// Read that password from a file.
+    // The alias is Ansible's name for it.
     #[arg(long, alias = "become-password-file", value_name = "FILE", conflicts_with = "ask_become_pass")]
     become_pass_file: Option<PathBuf>,
 }

@@ -1,7 +1,6 @@
 //! Tests of the changes between two dry runs.
 
 use super::*;
-use crate::legacy::gist;
 
 /// A dry run that was blocked at a step on a host.
 fn blocked(reason: &Reason<String>) -> RunState {
@@ -25,13 +24,4 @@ fn compares_code_and_subject() {
         assert_eq!(now.change_since(Some(&before)).is_empty(), is_same, "{reason:?}");
         assert_eq!(before.change_since(Some(&now)).is_empty(), is_same, "{reason:?}");
     }
-}
-
-#[test]
-fn old_causes_ignore_measurements() {
-    let same = |a: &str, b: &str| gist(a) == gist(b);
-    assert!(same("no room in /srv: 12 KiB are free", "no room in /srv: 7 KiB are free"));
-    assert!(same("(expected lag < 5, found 17.5 on a)", "(expected lag < 5, found 9 on a)"));
-    assert!(!same("there is no flag1", "there is no flag2"));
-    assert!(!same("sudo refused: a password is required", "no room in /srv: 7 KiB are free"));
 }

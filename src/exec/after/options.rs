@@ -17,7 +17,6 @@ use super::next::has_to_retry;
 
 /// The actions that a run allows now, according to the journal. The state of the hosts may still prevent them.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
-#[schemars(rename = "Options")]
 pub struct RunOptions {
     /// The default mode of a resume; null if there is nothing to resume.
     pub resume: Option<ResumeMode>,
@@ -39,7 +38,6 @@ pub struct RunOptions {
 /// The mode of a resume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[schemars(rename = "Resumes")]
 pub enum ResumeMode {
     /// Continues where the run stopped.
     Continue,

@@ -23,7 +23,7 @@ use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redacted;
 use refloat_event::{
-    Commit, EventKind, RecordedQuestion, RunState, SkipReason, StepOpening, StepOutcome, UnitPhase, Vote, legacy,
+    Commit, EventKind, RecordedQuestion, RunState, SkipReason, StepOpening, StepOutcome, UnitPhase, Vote,
 };
 use refloat_journal::RunLog;
 use refloat_plan::Plan;
@@ -52,8 +52,6 @@ struct Poll<'a> {
     facts: IndexMap<String, String>,
     /// The digest of the question's key, the facts and the run.
     question: Digest,
-    /// The digest in the format of earlier versions, whose votes still count.
-    earlier: Option<Digest>,
 }
 
 /// Collects the votes of approvers.
@@ -172,8 +170,7 @@ impl VoteCollector<'_> {
         let shown = facts.iter().filter(|(name, _)| !(step.sensitive && matches!(name.as_str(), "item" | "answer")));
         let (run, shown) = (self.log.run().as_str(), shown.collect::<Vec<_>>());
         let question = Digest::of(serde_json::json!([run, step.path, asked.key, shown, once]).to_string());
-        let earlier = once.is_none().then(|| legacy::approval_id(run, &step.path, &at.pass, &asked.message, &facts));
-        Poll { request, facts, question, earlier }
+        Poll { request, facts, question }
     }
 }
 
@@ -186,7 +183,7 @@ async fn passed(deadline: Option<Instant>) {
 
 impl Poll<'_> {
     fn counts(&self, vote: &Vote) -> bool {
-        vote.question == self.question || Some(vote.question) == self.earlier
+        vote.question == self.question
     }
 
     /// The approvals that count: those since the last refusal, by people who have not resumed the run since.

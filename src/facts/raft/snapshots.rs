@@ -52,7 +52,7 @@ struct Meta {
     crc: Checksum,
 }
 
-/// Raft writes its checksum in Base64, and also reads a list of bytes. `seed.sh` writes that.
+/// Raft writes its checksum in Base64, and also reads a list of bytes. A restore of an earlier release wrote that.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Checksum {

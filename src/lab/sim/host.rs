@@ -258,7 +258,7 @@ impl Host {
         serde_json::json!([described, self.machine.free(subject)]).to_string()
     }
 
-    /// The Raft log as the output of the command `raft.sh`, which is how older tests of the parts `raft/…` describe it.
+    /// The Raft log as the output of the command `raft.sh`, for a test without the fact `raft_log`.
     fn printed_log(&self) -> Option<serde_json::Value> {
         let said = best(self.commands.iter().map(|(pattern, said)| (pattern.as_str(), said)), "raft.sh")?;
         serde_json::from_str(&said.stdout).ok().filter(|log: &serde_json::Value| log.get("index").is_some())

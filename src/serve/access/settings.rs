@@ -14,7 +14,7 @@ pub type NameList = OneOrMany<Sp<String>>;
 
 /// PEM files, relative to this one. Renewed files are used without a restart.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(rename = "Tls", deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct TlsSettings {
     /// The certificate, followed by its chain.
     pub cert: String,
@@ -24,7 +24,7 @@ pub struct TlsSettings {
 
 /// A person who logs in with a password.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(rename = "User", deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct UserSettings {
     /// The hash that `refloat serve password` prints.
     pub password: Sp<String>,
@@ -34,7 +34,7 @@ pub struct UserSettings {
 
 /// A bearer token.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(rename = "Token", deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct TokenSettings {
     /// The hash that `refloat serve token` prints.
     pub sha256: Sp<String>,
@@ -51,7 +51,7 @@ impl TokenSettings {
 
 /// A provider of single sign-on.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(rename = "Oidc", deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct OidcSettings {
     /// The provider's URL, exactly as its tokens name it.
     pub issuer: Sp<String>,
@@ -71,7 +71,7 @@ pub struct OidcSettings {
 
 /// Gives roles to users and groups.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(rename = "Rule", deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct AccessRule {
     /// Names of people and tokens.
     pub users: Option<NameList>,
@@ -94,7 +94,7 @@ fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Sp<Name
 
 /// The limits of each server.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
-#[schemars(rename = "Limits", deny_unknown_fields)]
+#[schemars(deny_unknown_fields)]
 pub struct ServerLimits {
     /// For each caller, and before a login for each address; by default 12000.
     pub requests_per_minute: Option<Sp<usize>>,

@@ -10,7 +10,6 @@ pub const MAX_LIMIT: usize = 1_000;
 
 /// The maximum number of items.
 #[derive(Clone, Copy, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Limit")]
 pub struct PageLimit(#[schemars(range(min = 1, max = MAX_LIMIT))] usize);
 
 impl Default for PageLimit {

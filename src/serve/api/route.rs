@@ -37,12 +37,10 @@ pub struct ApiCall {
 /// The query of a route that takes none.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "Nothing")]
 pub struct NoQuery {}
 
 /// Why a request failed.
 #[derive(Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Refusal")]
 pub struct ApiError {
     /// For people; the wording may change.
     pub error: String,

@@ -146,7 +146,6 @@ pub async fn vote(call: ApiCall, vote: NewVote) -> Result<PendingApproval, HttpP
 
 /// A request that the run has accepted.
 #[derive(Serialize, JsonSchema)]
-#[schemars(rename = "Accepted")]
 pub struct AcceptedRequest {
     /// For people; the wording may change.
     message: String,
@@ -171,7 +170,6 @@ pub async fn note(call: ApiCall, note: NewNote) -> Result<AcceptedRequest, HttpP
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "Cancel")]
 pub struct CancelRequest {
     /// Also stop running steps on the hosts.
     #[serde(default)]

@@ -13,7 +13,6 @@ use refloat_exec::MarkedOutcome;
 /// The work of a job. Runbooks and inventories have the names that the server gives them. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-#[schemars(rename = "Work")]
 pub enum JobWork {
     /// Checks runbooks in one go, so that one cause makes one notification.
     Check { runbooks: Vec<String>, inventory: String, params: IndexMap<String, String> },

@@ -16,7 +16,6 @@ const LONGEST: usize = 500;
 
 /// An entry of the audit log: an action, or an attempt at one.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Act")]
 pub struct AuditEntry {
     #[schemars(with = "String")]
     pub at: Timestamp,

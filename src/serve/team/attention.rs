@@ -25,7 +25,6 @@ pub struct BoardRun {
 /// The input that a run waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[schemars(rename = "Awaited")]
 pub enum AwaitedInput {
     Answer,
     Approval,

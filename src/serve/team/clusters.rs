@@ -29,7 +29,6 @@ const MUTE_DAYS: u64 = 30;
 
 /// A system on an inventory.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
-#[schemars(rename = "Cluster")]
 pub struct ServedCluster {
     /// The same for as long as the names of its inventory and its survey are.
     pub id: String,
@@ -56,7 +55,6 @@ pub struct ServedCluster {
 
 /// A time in which the state and the checks of a cluster raise no alert.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Mute")]
 pub struct ClusterMute {
     pub by: String,
     pub reason: String,

@@ -39,7 +39,6 @@ pub struct NewDiagnosis {
 /// The body of Alertmanager's webhook. Other fields are ignored.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(rename = "Notification")]
 pub struct AlertmanagerBody {
     /// For the alerts that have none; by default `firing`.
     status: Option<AlertStatus>,

@@ -36,7 +36,6 @@ pub struct FollowUps {
 /// Options for resuming a run.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "Resume")]
 pub struct NewResume {
     /// Run failed steps again. By default only with `skip` or `marks`, where the run would otherwise stop at them.
     pub retry_failed: Option<bool>,

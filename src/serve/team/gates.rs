@@ -71,7 +71,6 @@ pub struct NewVote {
 
 /// The gates that wait for approvers.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "Approvals")]
 pub struct PendingApprovals {
     pub waiting: Vec<PendingApproval>,
     /// Runs that may wait too: their process did not answer.

@@ -9,7 +9,7 @@ use crate::caller::{AccessRole, AccessScope, Caller};
 use crate::jobs::{Job, JobState, JobWork};
 use crate::problem::HttpProblem;
 use refloat_base::ids::RunId;
-use refloat_event::{NoteCode, legacy};
+use refloat_event::NoteCode;
 use refloat_journal::{ListFilter, ListedRun, RunRequestAnswer, RunRequestKind, RunRequestResult, RunSummary};
 use refloat_report::recovery_times;
 use refloat_view::RecoveryTimes;
@@ -116,9 +116,6 @@ impl App {
             let text = text.trim().replace("\r\n", "\n");
             if text.is_empty() {
                 return Err(HttpProblem::invalid("the note is empty"));
-            }
-            if legacy::reads_as_cancel(&text) {
-                return Err(HttpProblem::invalid(format!("a note cannot start with `{}`", NoteCode::CANCEL_TEXT)));
             }
             takes_requests(&found)?;
             match self.ask(&caller.name, &run, &RunRequestKind::Note { text: text.clone() }).await {

@@ -26,7 +26,6 @@ static PLANNERS: Semaphore = Semaphore::const_new(4);
 /// A runbook, its hosts and its params.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "Subject")]
 pub struct RunSubject {
     pub runbook: String,
     /// May be left out if the server has only one.
@@ -40,7 +39,6 @@ pub struct RunSubject {
 /// A run to start.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "NewRun")]
 pub struct StartRequest {
     pub subject: RunSubject,
     /// The digest of the plan that was read.

@@ -4,8 +4,6 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Stdio;
 
-use refloat::event::legacy::gist;
-
 use super::team::{ALL, Team, has, needs};
 use crate::support::{diagnosis, until};
 
@@ -258,27 +256,20 @@ fn reworded_message_is_same_cause() {
 }
 
 #[test]
-fn alert_survives_upgrade() {
-    for reworded in [false, true] {
-        let Some(team) = Team::new() else { return };
-        team.runbook("a", &needs("backup", "web-1"));
-        assert_eq!(team.night(1, "").len(), 1);
-        // as a release without codes stored it
-        let db = rusqlite::Connection::open(team.env.path("state/journal.db")).expect("a journal");
-        let read = "SELECT json ->> '$[0].reason' FROM documents WHERE kind = 'alerts'";
-        let reason: String = db.query_row(read, [], |row| row.get(0)).expect("an alert");
-        let cause = if reworded { "other words".to_owned() } else { gist(&reason) };
-        let write = "UPDATE documents SET json = json_remove(json_set(json, '$[0].findings[0].cause', ?), \
-                     '$[0].code', '$[0].findings[0].code') WHERE kind = 'alerts'";
-        assert_eq!(db.execute(write, [cause]), Ok(1));
+fn an_alert_without_a_code_is_replaced_once() {
+    let Some(team) = Team::new() else { return };
+    team.runbook("a", &needs("backup", "web-1"));
+    assert_eq!(team.night(1, "").len(), 1);
+    // as a release without codes stored it
+    let db = rusqlite::Connection::open(team.env.path("state/journal.db")).expect("a journal");
+    let write = "UPDATE documents SET json = json_remove(json_set(json, '$[0].findings[0].cause', 'no backup'), \
+                 '$[0].code', '$[0].findings[0].code') WHERE kind = 'alerts'";
+    assert_eq!(db.execute(write, []), Ok(1));
 
-        assert_eq!(team.night(1, ""), NOTHING);
-        assert_eq!(team.night(1, ""), NOTHING);
-        team.env.write("backup", "");
-        assert_eq!(team.night(0, ""), ["Resolved: no backup (web-1)"]);
-        let keys = team.field("webhook", "/key");
-        assert_eq!(keys[0], keys[1]);
-    }
+    assert_eq!(team.night(1, ""), ["Resolved: no backup (web-1)", "web/a is not ready: no backup (web-1)"]);
+    assert_eq!(team.night(1, ""), NOTHING);
+    team.env.write("backup", "");
+    assert_eq!(team.night(0, ""), ["Resolved: no backup (web-1)"]);
 }
 
 #[test]

@@ -160,7 +160,8 @@ impl Bundle {
         refuse_secrets(&entries, &portable)?;
 
         // in one folder, the built-in runbooks and the user's would get each other's parts, or clash with a library
-        let folder = Path::new(if project.has_other_parts || !project.libraries.is_empty() { "built-in" } else { "" });
+        let folder =
+            Path::new(if project.has_changed_parts || !project.libraries.is_empty() { "built-in" } else { "" });
         // built-in files are public, and the user's own files take precedence
         for file in built_in::files() {
             let content = built_in::get(&file).unwrap_or_default().to_vec();

@@ -31,8 +31,8 @@ pub struct ProjectFiles {
     pub libraries: Vec<PathBuf>,
     /// Files that are loaded too, but are secret, hidden or outside this folder.
     pub left_out: BTreeSet<PathBuf>,
-    /// Whether a runbook includes a frozen part, or a changed copy of a built-in one.
-    pub has_other_parts: bool,
+    /// Whether a runbook includes a changed copy of a built-in part.
+    pub has_changed_parts: bool,
 }
 
 impl ProjectFiles {
@@ -56,8 +56,8 @@ impl ProjectFiles {
             books.push(loaded.runbook);
         }
         secret.extend(books.iter().flat_map(Runbook::books).flat_map(secret_files).filter_map(|file| id(&file)));
-        let has_other_parts = files.iter().any(|file| built_in::is_frozen(file) || is_changed_part(file));
-        let mut all = Self { runbooks: books, has_other_parts, ..Self::default() };
+        let has_changed_parts = files.iter().any(|file| is_changed_part(file));
+        let mut all = Self { runbooks: books, has_changed_parts, ..Self::default() };
         let libraries = libraries();
         for file in files.into_iter().filter(|file| !built_in::is_below(file)) {
             let whole = std::path::absolute(&file).unwrap_or_default();

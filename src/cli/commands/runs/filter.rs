@@ -32,7 +32,7 @@ pub struct RunFilterArgs {
     #[arg(long, value_name = "TIME", value_parser = time)]
     since: Option<Timestamp>,
     /// Only before this time.
-    #[arg(long, alias = "older-than", value_name = "TIME", value_parser = until)]
+    #[arg(long, value_name = "TIME", value_parser = until)]
     until: Option<Until>,
     /// Search runbook, inventory, user, reason and failure.
     #[arg(long, value_name = "TEXT")]

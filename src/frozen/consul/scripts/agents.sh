@@ -1,1 +1,0 @@
-../../../../runbooks/raft/scripts/agents.sh

@@ -1,1 +1,0 @@
-../../../../runbooks/raft/scripts/raft.sh
