@@ -57,22 +57,27 @@ cases:
           "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-3, Status: 4, Tags: { id: id-3 } } ] }
           "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [ { ID: id-3, Address: "10.66.0.13:8300", Voter: false } ] } }
         after:
-          remove-passed:
+          remove-passed: &removed { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [] } } } }
+          start-later: &added
             http:
               "http://127.0.0.1:8500/v1/operator/raft/configuration": &all-vote
                 json: { Servers: [ { ID: id-1, Address: "10.66.0.11:8300", Voter: true }, { ID: id-2, Address: "10.66.0.12:8300", Voter: true }, { ID: id-3, Address: "10.66.0.13:8300", Voter: true } ] }
       consul-3: { services: { consul: running } }
     expect: { outcome: ok, changed: [ stop-passed, remove-passed, start-later ] }
 
-  - name: a voter that has joined and gets no entries starts anew, and keeps its vote
+  - name: a voter that has joined and gets no entries is forgotten too
     world:
       "consul-[1:2]":
+        commands: { "consul operator raft remove-peer *": {} }
         http:
           "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-3, Status: 1, Tags: { id: id-3 } } ] }
           "http://127.0.0.1:8500/v1/operator/raft/configuration": *all-vote
-        after: { stop-passed: { http: { "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-3, Status: 4, Tags: { id: id-3 } } ] } } } }
+        after:
+          stop-passed: { http: { "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-3, Status: 4, Tags: { id: id-3 } } ] } } }
+          remove-passed: *removed
+          start-later: *added
       consul-3: { services: { consul: running } }
-    expect: { outcome: ok, changed: [ stop-passed, start-later ] }
+    expect: { outcome: ok, changed: [ stop-passed, remove-passed, start-later ] }
 
   - name: a server gets its ID back from Raft
     params: { left: consul_servers }
