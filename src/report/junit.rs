@@ -1,7 +1,8 @@
 //! Runs and checks as `JUnit` XML, for continuous integration: a suite for each runbook, a case for each step and host.
 
-use std::fmt::Write as _;
 use std::time::Duration;
+
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::check_files::CheckedBook;
 use super::escape::inert;
@@ -18,12 +19,12 @@ pub fn junit(books: &[CheckedBook<'_>]) -> String {
         }
         Err(why) => suite(book.name, None, &[("text".to_owned(), Case::Error(why.words().to_owned()))]),
     });
-    document(RunKind::Check, &suites.collect::<String>())
+    document(RunKind::Check, suites)
 }
 
 /// One run, check or drill.
 pub fn run_junit(view: &RunView) -> String {
-    document(view.kind, &suite(&view.runbook, view.recovery_millis.or(view.millis), &cases(view)))
+    document(view.kind, [suite(&view.runbook, view.recovery_millis.or(view.millis), &cases(view))])
 }
 
 enum Case {
@@ -75,36 +76,36 @@ fn case(result: &ResultView) -> Case {
     }
 }
 
-fn document(kind: RunKind, suites: &str) -> String {
-    let verb = kind.title().to_lowercase();
-    format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"refloat {verb}\">\n{suites}</testsuites>\n")
+fn document(kind: RunKind, suites: impl IntoIterator<Item = TestSuite>) -> String {
+    let mut report = Report::new(format!("refloat {}", kind.title().to_lowercase()));
+    report.add_test_suites(suites);
+    report.to_string().expect("writing to memory does not fail")
 }
 
-fn suite(name: &str, millis: Option<u64>, cases: &[(String, Case)]) -> String {
-    let (name, tests) = (xml(name), cases.len());
-    let failures = cases.iter().filter(|(_, case)| matches!(case, Case::Failure(_) | Case::Error(_))).count();
-    let skipped = cases.iter().filter(|(_, case)| matches!(case, Case::Skipped)).count();
-    let counts = format!("tests=\"{tests}\" failures=\"{failures}\" skipped=\"{skipped}\"");
-    let time = Duration::from_millis(millis.unwrap_or(0)).as_secs_f64();
-    let mut out = format!("  <testsuite name=\"{name}\" {counts} time=\"{time:.3}\">\n");
-    let problem = |tag: &str, text: &str| {
-        let message = xml(text.lines().next().unwrap_or_default());
-        format!("><{tag} message=\"{message}\">{}</{tag}></testcase>", xml(text))
-    };
+fn suite(name: &str, millis: Option<u64>, cases: &[(String, Case)]) -> TestSuite {
+    let mut suite = TestSuite::new(printable(name));
+    suite.set_time(Duration::from_millis(millis.unwrap_or(0)));
     for (title, case) in cases {
-        let rest = match case {
-            Case::Passed => "/>".to_owned(),
-            Case::Skipped => "><skipped/></testcase>".to_owned(),
-            Case::Failure(text) => problem("failure", text),
-            Case::Error(text) => problem("error", text),
+        let status = match case {
+            Case::Passed => TestCaseStatus::success(),
+            Case::Skipped => TestCaseStatus::skipped(),
+            Case::Failure(text) => problem(NonSuccessKind::Failure, text),
+            Case::Error(text) => problem(NonSuccessKind::Error, text),
         };
-        let _ = writeln!(out, "    <testcase classname=\"{name}\" name=\"{}\"{rest}", xml(title));
+        let mut case = TestCase::new(printable(title), status);
+        case.set_classname(printable(name));
+        suite.add_test_case(case);
     }
-    out + "  </testsuite>\n"
+    suite
 }
 
-/// Text that can stand in XML 1.0, between quotes too.
-fn xml(text: &str) -> String {
-    let text = inert(&text.replace('\t', " ")).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
-    maud::html! { (text) }.into_string().replace('\n', "&#10;")
+fn problem(kind: NonSuccessKind, text: &str) -> TestCaseStatus {
+    let mut status = TestCaseStatus::non_success(kind);
+    status.set_message(printable(text.lines().next().unwrap_or_default())).set_description(printable(text));
+    status
+}
+
+/// Shows control characters, which the library would drop, and replaces the two characters that XML forbids.
+fn printable(text: &str) -> String {
+    inert(&text.replace('\t', " ")).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
 }

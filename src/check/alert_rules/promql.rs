@@ -1,20 +1,13 @@
 //! Works out which labels the result of a query can have. Whatever it cannot read may have any label.
 
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
 
-use regex::Regex;
+use promql_parser::label::{Labels, MatchOp};
+use promql_parser::parser::token::{T_COUNT_VALUES, T_LAND, T_LOR, T_LUNLESS};
+use promql_parser::parser::{self, AggregateExpr, BinaryExpr, Call, Expr, LabelModifier, VectorMatchCardinality};
 
-/// The deepest nesting that is read.
-const MAX_DEPTH: usize = 64;
-
-/// The binary operators, those that bind most loosely first.
-const OPERATORS: [&[&str]; 6] =
-    [&["or"], &["and", "unless"], &["==", "!=", "<", "<=", ">", ">="], &["+", "-"], &["*", "/", "%", "atan2"], &["^"]];
-
-/// The aggregations that merge series. `topk` and its like choose among them.
-const MERGING: [&str; 10] =
-    ["avg", "count", "count_values", "group", "max", "min", "quantile", "stddev", "stdvar", "sum"];
+/// The parser recurses, so it gets no query with more words, operators and brackets than this.
+const MAX_SIGNS: usize = 500;
 
 type Names = BTreeSet<String>;
 
@@ -62,135 +55,96 @@ impl Kept {
     }
 }
 
-/// A word, or the terms between two brackets.
-enum Term<'a> {
-    Word(&'a str),
-    Round(Vec<Self>),
-    Curly(Vec<Self>),
-    Square,
-}
-
-impl Term<'_> {
-    fn is_among(&self, words: &[&str]) -> bool {
-        matches!(self, Self::Word(own) if words.iter().any(|word| own.eq_ignore_ascii_case(word)))
-    }
-}
-
 pub(super) fn kept(query: &str) -> Kept {
-    static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
-        let strings = r#""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`"#;
-        Regex::new(&format!(r"{strings}|#.*|[\d.]+[eE][-+]\d+|[\w:.]+|[=!<>][=~]?|\S")).expect("a valid pattern")
-    });
-    let mut tokens = TOKEN.find_iter(query).map(|token| token.as_str()).filter(|token| !token.starts_with('#'));
-    nest(&mut tokens, None, 0).map_or(ANY, |terms| binary(&terms, 0))
+    if query.split_whitespace().count() + query.matches(['(', '[', '+', '-', '*', '/', '%', '^', '<', '>', '=']).count()
+        > MAX_SIGNS
+    {
+        return ANY;
+    }
+    parser::parse(query).map_or(ANY, |query| of(&query))
 }
 
-/// The terms up to a closing bracket; `None` if the brackets do not pair.
-fn nest<'a>(tokens: &mut dyn Iterator<Item = &'a str>, close: Option<&str>, depth: usize) -> Option<Vec<Term<'a>>> {
-    let mut terms = Vec::new();
-    loop {
-        terms.push(match tokens.next() {
-            token if token == close => return Some(terms),
-            None | Some(")" | "}" | "]") => return None,
-            _ if depth > MAX_DEPTH => return None,
-            Some("(") => Term::Round(nest(tokens, Some(")"), depth + 1)?),
-            Some("{") => Term::Curly(nest(tokens, Some("}"), depth + 1)?),
-            Some("[") => nest(tokens, Some("]"), depth + 1).map(|_| Term::Square)?,
-            Some(word) => Term::Word(word),
-        });
+fn of(query: &Expr) -> Kept {
+    match query {
+        Expr::NumberLiteral(_) | Expr::StringLiteral(_) => Kept::Scalar,
+        Expr::Paren(inner) => of(&inner.expr),
+        Expr::Unary(inner) => of(&inner.expr),
+        Expr::Subquery(inner) => of(&inner.expr),
+        Expr::Binary(binary) => of_binary(binary),
+        Expr::Aggregate(aggregation) => of_aggregation(aggregation),
+        Expr::Call(call) => of_call(call),
+        Expr::VectorSelector(_) | Expr::MatrixSelector(_) | Expr::Extension(_) => ANY,
     }
 }
 
-/// Reads an expression whose loosest operators are those of a level.
-fn binary(terms: &[Term<'_>], level: usize) -> Kept {
-    let Some(operators) = OPERATORS.get(level) else { return operand(terms) };
-    // a sign follows another operator, its modifier, or `offset`
-    let ends_operand = |before: &[Term<'_>]| match before {
-        [] => false,
-        [.., word, Term::Round(_)] => !word.is_among(&["on", "ignoring", "group_left", "group_right"]),
-        [.., last] => !OPERATORS.iter().any(|all| last.is_among(all)) && !last.is_among(&["bool", "offset", "@"]),
-    };
-    let places = (0..terms.len()).filter(|&at| terms[at].is_among(operators) && ends_operand(&terms[..at]));
-    let ends: Vec<usize> = places.chain([terms.len()]).collect();
-    let first = binary(&terms[..ends[0]], level + 1);
-    ends.windows(2).fold(first, |left, at| joined(left, &terms[at[0]], &terms[at[0] + 1..at[1]], level))
-}
-
-/// The result of an operator. `rest` has its modifiers and its right side.
-fn joined(left: Kept, operator: &Term<'_>, mut rest: &[Term<'_>], level: usize) -> Kept {
-    let mut take = |word: &str| match rest {
-        [first, Term::Round(inside), after @ ..] if first.is_among(&[word]) && word != "bool" && !after.is_empty() => {
-            rest = after;
-            Some(names(inside))
-        }
-        [first, after @ ..] if first.is_among(&[word]) => {
-            rest = after;
-            Some(Names::new())
-        }
-        _ => None,
-    };
-    let [_, on, ignoring, to_left, to_right] = ["bool", "on", "ignoring", "group_left", "group_right"].map(&mut take);
-    let right = binary(rest, level + 1);
-    match (to_left, to_right, on) {
-        _ if operator.is_among(&["and", "unless"]) => left,
-        _ if operator.is_among(&["or"]) || left == Kept::Scalar || right == Kept::Scalar => left.union(right),
-        (Some(added), ..) => left.union(Kept::Only(added)),
-        (_, Some(added), _) => right.union(Kept::Only(added)),
-        (.., Some(on)) => left.only(on),
-        _ => left.without(&ignoring.unwrap_or_default()),
+fn of_binary(binary: &BinaryExpr) -> Kept {
+    let left = of(&binary.lhs);
+    let right = of(&binary.rhs);
+    if matches!(binary.op.id(), T_LAND | T_LUNLESS) {
+        return left;
+    }
+    if binary.op.id() == T_LOR || left == Kept::Scalar || right == Kept::Scalar {
+        return left.union(right);
+    }
+    let Some(modifier) = &binary.modifier else { return left };
+    match (&modifier.card, &modifier.matching) {
+        (VectorMatchCardinality::ManyToOne(added), _) => left.union(Kept::Only(names(added))),
+        (VectorMatchCardinality::OneToMany(added), _) => right.union(Kept::Only(names(added))),
+        (_, Some(LabelModifier::Include(on))) => left.only(names(on)),
+        (_, Some(LabelModifier::Exclude(ignored))) => left.without(&names(ignored)),
+        (_, None) => left,
     }
 }
 
-fn operand(terms: &[Term<'_>]) -> Kept {
-    let is_sign = |term: &&Term<'_>| term.is_among(&["-", "+"]);
-    match &terms[terms.iter().take_while(is_sign).count()..] {
-        [Term::Round(inside), ..] => binary(inside, 0),
-        [Term::Word(name), by, Term::Round(listed), Term::Round(inside), ..]
-        | [Term::Word(name), Term::Round(inside), by, Term::Round(listed), ..]
-            if by.is_among(&["by", "without"]) =>
-        {
-            call(name, inside, Some((by.is_among(&["by"]), names(listed))))
-        }
-        [Term::Word(name), Term::Round(inside), ..] => call(name, inside, None),
-        [Term::Word(word)] if word.starts_with(|c: char| c.is_ascii_digit() || "\"'`.".contains(c)) => Kept::Scalar,
-        [word] if word.is_among(&["inf", "nan"]) => Kept::Scalar,
+fn of_aggregation(aggregation: &AggregateExpr) -> Kept {
+    let given = of(&aggregation.expr);
+    // these choose among series, and merge none
+    if ["topk", "bottomk", "limitk", "limit_ratio"].contains(&aggregation.op.to_string().as_str()) {
+        return given;
+    }
+    let merged = match &aggregation.modifier {
+        Some(LabelModifier::Include(by)) => given.only(names(by)),
+        Some(LabelModifier::Exclude(without)) => given.without(&names(without)),
+        None => Kept::Only(Names::new()),
+    };
+    if aggregation.op.id() == T_COUNT_VALUES { merged.union(label_named(aggregation.param.as_deref())) } else { merged }
+}
+
+fn of_call(call: &Call) -> Kept {
+    let argument = |at: usize| call.args.args.get(at).map(Box::as_ref);
+    let given = call.args.args.iter().map(|argument| of(argument)).fold(Kept::Only(Names::new()), Kept::union);
+    match call.func.name {
+        "scalar" | "time" | "pi" => Kept::Scalar,
+        "label_replace" | "label_join" => given.union(label_named(argument(1))),
+        "histogram_quantile" => given.without(&Names::from(["le".to_owned()])),
+        "absent" | "absent_over_time" => Kept::Only(argument(0).map(equalities).unwrap_or_default()),
+        "info" => ANY,
+        _ => given,
+    }
+}
+
+/// The label that an argument names.
+fn label_named(argument: Option<&Expr>) -> Kept {
+    match argument {
+        Some(Expr::StringLiteral(name)) => Kept::Only(Names::from([name.val.clone()])),
         _ => ANY,
     }
 }
 
-/// A function or an aggregation. `grouping` is true for `by`, and false for `without`.
-fn call(name: &str, inside: &[Term<'_>], grouping: Option<(bool, Names)>) -> Kept {
-    let arguments: Vec<&[Term<'_>]> =
-        inside.split(|term| term.is_among(&[","])).filter(|argument| !argument.is_empty()).collect();
-    let given = arguments.iter().map(|argument| binary(argument, 0)).fold(Kept::Scalar, Kept::union);
-    let named = |at: usize| Kept::Only(arguments.get(at).map(|argument| names(argument)).unwrap_or_default());
-    match name.to_ascii_lowercase().as_str() {
-        name if MERGING.contains(&name) => {
-            let merged = match grouping {
-                Some((false, lost)) => given.without(&lost),
-                by => given.only(by.unwrap_or_default().1),
-            };
-            if name == "count_values" { merged.union(named(0)) } else { merged }
-        }
-        "scalar" | "time" | "pi" => Kept::Scalar,
-        "label_replace" | "label_join" => given.union(named(1)),
-        "histogram_quantile" => given.without(&Names::from(["le".to_owned()])),
-        "absent" | "absent_over_time" => Kept::Only(equalities(inside)),
-        "info" => ANY,
-        _ => given.union(Kept::Only(Names::new())),
-    }
-}
-
 /// The labels that `absent` takes from its selector.
-fn equalities(argument: &[Term<'_>]) -> Names {
-    let matchers = argument.iter().filter_map(|term| if let Term::Curly(all) = term { Some(all) } else { None });
-    let pairs = matchers.flat_map(|all| all.windows(2)).filter(|pair| pair[1].is_among(&["="]));
-    pairs.flat_map(|pair| names(&pair[..1])).collect()
+fn equalities(argument: &Expr) -> Names {
+    let selector = match argument {
+        Expr::Paren(inner) => return equalities(&inner.expr),
+        Expr::VectorSelector(selector) => selector,
+        Expr::MatrixSelector(range) => &range.vs,
+        _ => return Names::new(),
+    };
+    let equal = selector.matchers.matchers.iter().filter(|matcher| matcher.op == MatchOp::Equal);
+    equal.map(|matcher| matcher.name.clone()).collect()
 }
 
-fn names(terms: &[Term<'_>]) -> Names {
-    let words = terms.iter().filter_map(|term| if let Term::Word(word) = term { Some(*word) } else { None });
-    words.filter(|word| *word != ",").map(|word| word.trim_matches(['"', '\'', '`']).to_owned()).collect()
+fn names(labels: &Labels) -> Names {
+    labels.labels.iter().cloned().collect()
 }
 
 #[cfg(test)]
@@ -218,6 +172,8 @@ mod tests {
             (r#"label_replace(sum(x), "instance", "$1", "a", "(.*)")"#, "instance"),
             (r#"absent(up{job="a", pod=~"b"})"#, "job"),
             ("vector(1)", ""),
+            (&format!("{}sum(x){}", "(".repeat(490), ")".repeat(490)), ""),
+            (&format!("sum(x){}", "+1".repeat(490)), ""),
             ("sum(x", "instance job pod"),
             (&format!("{}sum(x){}", "(".repeat(5_000), ")".repeat(5_000)), "instance job pod"),
         ] {

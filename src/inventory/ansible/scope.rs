@@ -42,7 +42,7 @@ pub struct AnsibleScope {
 }
 
 /// The result of looking a name up in a host's layers.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Written {
     pub(super) tree: Option<Arc<Tree>>,
     /// An encrypted file that is stronger, and was not opened.

@@ -147,9 +147,8 @@ impl OidcProvider {
         let tokens: Tokens = self.ask(&discovery.token_endpoint, authorization, Some(form)).await?;
         // read each time, since providers rotate them
         let keys: ProviderKeys = self.ask(&discovery.jwks_uri, None, None).await?;
-        let now = SystemClock::default().now().seconds();
         let expected =
-            ExpectedClaims { issuer: &discovery.issuer, client: &self.settings.client_id, nonce: &attempt.nonce, now };
+            ExpectedClaims { issuer: &discovery.issuer, client: &self.settings.client_id, nonce: &attempt.nonce };
         let claims = id_token::verify(&tokens.id_token, &keys, &expected).map_err(OidcError::Token)?;
         self.person(claims, discovery.userinfo_endpoint.as_deref(), &tokens.access_token).await
     }

@@ -171,6 +171,38 @@ other: "{{ lookup('env', 'PASS') }}"
 }
 
 #[test]
+fn jinja_that_ansible_would_read_otherwise_has_no_value() {
+    const OTHER: &str = "refloat does not evaluate this Jinja";
+    const UNSET: &str = "`unset` is not set in the inventory";
+    let cases = [
+        ("{{ 'a' | b64encode }}", "refloat does not evaluate this Jinja: filter b64encode is unknown"),
+        ("{{ unset | mandatory | default(1) }}", "refloat does not evaluate this Jinja: filter mandatory is unknown"),
+        ("{{ query('env', 'USER') | default(1) }}", OTHER),
+        ("{{ 'a'.upper() }}", OTHER),
+        (r"{{ 'a\nb' }}", OTHER),
+        ("{{ 'maybe' | bool }}", OTHER),
+        ("{{ 'a' if false }}", OTHER),
+        ("{{ versions[5] ~ 'x' }}", OTHER),
+        ("{{ versions | list }}", OTHER),
+        ("{{ hostvars }}", OTHER),
+        ("{{ 'a' if unset else 'b' }}", UNSET),
+        ("{{ 'a' if unset == 1 else 'b' }}", UNSET),
+        ("{% for x in unset %}{% endfor %}", UNSET),
+        ("{{ [unset] | length }}", UNSET),
+        ("{{ unset | default(1) }}{{ unset }}", UNSET),
+        ("x{{ versions }}", "refloat does not insert a list into a string"),
+        ("{{ inventory_hostname * 90000000 }}", "it refers to itself, or is too large"),
+    ];
+    let vars = cases.iter().enumerate().map(|(n, (text, _))| format!("v{n}: {}\n", serde_json::json!(text)));
+    let vars = vars.collect::<Vec<_>>().concat();
+    let tree = Tree::new(&format!("@@ hosts\nh\n@@ group_vars/all\nversions: [ 1.1, 1.10 ]\n{vars}"));
+    let host = &tree.hosts("-i hosts")[0];
+    for (n, (text, why)) in cases.into_iter().enumerate() {
+        assert_eq!(host["unresolved"][format!("v{n}")], why, "{text}");
+    }
+}
+
+#[test]
 fn a_long_circle_of_joined_texts_has_no_value() {
     let tree = Tree::new(&format!("@@ hosts\nh\n@@ group_vars/all\na: \"{{{{ {}a }}}}\"\n", "'x' ~ ".repeat(30)));
     assert_eq!(tree.hosts("-i hosts")[0]["unresolved"]["a"], "it refers to itself, or is too large");

@@ -27,6 +27,26 @@ fn asked(tree: &Tree) -> usize {
 }
 
 #[test]
+fn what_jinja_makes_of_a_secret_is_masked() {
+    let Some(tree) = project() else { return };
+    for jinja in [
+        "{{ 'app:' ~ vault_db | upper }}",
+        "app:{{ vault_db[2:] }}",
+        "{% set kept = vault_db | replace('-', '+') %}app:{{ kept }}",
+        "{{ ['app', vault_db] | join(':') }}",
+    ] {
+        tree.write("group_vars/all/vars.yml", &format!("login: \"{jinja}\"\n"));
+        let step =
+            r#"{ id: a, hosts: here, env: { A: "{{vars.login}}" }, run: 'echo "piece ${A#app:}"; false', undo: none }"#;
+        tree.write(
+            "r.yaml",
+            &format!("runbook: t/r\nrisk: reversible\nvars: {{ login: {{ type: secret }} }}\nsteps: [ {step} ]"),
+        );
+        has(&tree.run(1, "run r.yaml"), &["piece [secret]"]);
+    }
+}
+
+#[test]
 fn a_saved_plan_runs_resumes_and_is_undone_with_secrets_that_are_kept_nowhere() {
     let Some(tree) = project() else { return };
     let (out, go) = (tree.path("out").display().to_string(), tree.path("go").display().to_string());
