@@ -16,6 +16,7 @@ pub mod named_secrets;
 pub mod nearest;
 pub mod open_words;
 pub mod patience;
+pub mod percent;
 pub mod permit;
 pub mod privilege;
 pub mod process;

@@ -32,6 +32,49 @@ pub fn count(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
+/// The end of a list that leaves some out.
+pub fn and_more(left_out: usize) -> String {
+    format!("and {left_out} more")
+}
+
+/// The first items, and a last one that counts the others, if there are any.
+pub fn first_few(all: impl IntoIterator<Item = impl ToString>, most: usize) -> Vec<String> {
+    let mut all = all.into_iter();
+    let mut shown: Vec<String> = all.by_ref().take(most).map(|item| item.to_string()).collect();
+    match all.count() {
+        0 => {}
+        left_out => shown.push(and_more(left_out)),
+    }
+    shown
+}
+
+/// `a, b`, or `a, b and 3 more`.
+pub fn list_few(all: impl IntoIterator<Item = impl ToString>, most: usize) -> String {
+    let mut shown = first_few(all, most);
+    let more = shown.split_off(most.min(shown.len()));
+    [vec![shown.join(", ")], more].concat().join(" ")
+}
+
+/// A rough age: `90 s`, `3 h`, `12 days`.
+pub fn age(seconds: u64) -> String {
+    match seconds {
+        ..120 => format!("{seconds} s"),
+        120..7200 => format!("{} min", seconds / 60),
+        7200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}
+
+/// The numbers at the start of a version, for a comparison: 1, 20 and 3 of `1.20.3+ent`.
+pub fn version_numbers(version: &str) -> Vec<u32> {
+    version
+        .trim_start_matches('v')
+        .split(|c: char| !c.is_ascii_digit())
+        .take(3)
+        .map_while(|number| number.parse().ok())
+        .collect()
+}
+
 /// Whether a text has the name of a host as a word of its own.
 pub fn names(text: &str, host: &str) -> bool {
     let is_of_name = |c: char| c.is_alphanumeric() || "-_.".contains(c);

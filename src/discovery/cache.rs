@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::digest::Digest;
+use refloat_base::words;
 use refloat_controller as controller;
 
 /// The size of an answer in bytes. Cloud plugins print several KiB for each host.
@@ -40,11 +41,6 @@ impl CachedInventory {
 
     /// Its age, such as `3 h`.
     pub fn age(&self) -> String {
-        match SystemClock::default().now().since(self.at).as_secs() {
-            age @ 0..120 => format!("{age} s"),
-            age @ 120..7_200 => format!("{} min", age / 60),
-            age @ 7_200..172_800 => format!("{} h", age / 3_600),
-            age => format!("{} days", age / 86_400),
-        }
+        words::age(SystemClock::default().now().since(self.at).as_secs())
     }
 }

@@ -12,9 +12,9 @@ use tokio::runtime::Builder;
 use super::error::{Result, SourceError};
 use super::notice::NoticePrinter;
 use refloat_action::{StepLogin, reach};
+use refloat_base::percent;
 use refloat_controller as controller;
 use refloat_inventory::host_name;
-use refloat_template::percent;
 use refloat_transport::HostReader;
 
 /// Which Consul to ask. Token and TLS come from the variables that `consul` itself reads.
@@ -58,7 +58,8 @@ impl ConsulCatalog {
     }
 
     async fn servers(&self, api: &Api<'_>, last: Option<&str>, tell: NoticePrinter) -> Result<Vec<Node>> {
-        let datacenter = self.datacenter.as_ref().map(|name| format!("&dc={}", percent(name))).unwrap_or_default();
+        let datacenter =
+            self.datacenter.as_ref().map(|name| format!("&dc={}", percent::encode(name))).unwrap_or_default();
         let why = match api.get(&format!("/v1/catalog/service/consul?stale{datacenter}")).await {
             Err(why) if why.to_string().contains("No cluster leader") => why,
             answer => return answer,

@@ -9,7 +9,8 @@ use tokio::net::TcpStream;
 use url::Url;
 
 use super::error::FailureStage;
-use super::target::{RequestTarget, percent_decoded};
+use super::target::RequestTarget;
+use refloat_base::percent;
 use refloat_base::words::clip;
 
 /// The most that is read of a proxy's answer.
@@ -34,7 +35,7 @@ impl Proxy {
         let login = format!("{}:{}", url.username(), url.password().unwrap_or_default());
         Ok(Some(Self {
             address: format!("{}:{}", url.host_str().unwrap_or_default(), url.port().unwrap_or(80)),
-            login: (login != ":").then(|| percent_decoded(&login)),
+            login: (login != ":").then(|| percent::decode(&login)),
         }))
     }
 

@@ -1,9 +1,9 @@
 //! Parses URLs into request targets.
 
 use hyper::Uri;
-use url::form_urlencoded;
 
 use refloat_base::address::with_port;
+use refloat_base::percent;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestTarget {
@@ -40,7 +40,7 @@ impl RequestTarget {
         let path = uri.path_and_query().map_or_else(|| "/".to_owned(), ToString::to_string);
         let login = authority.as_str().rsplit_once('@').map(|(login, _)| {
             let (user, password) = login.split_once(':').unwrap_or((login, ""));
-            percent_decoded(&format!("{user}:{password}"))
+            percent::decode(&format!("{user}:{password}"))
         });
         Some(Self { tls, name, port: authority.port_u16().unwrap_or(usual), host: place.to_owned(), path, login })
     }
@@ -54,12 +54,6 @@ impl RequestTarget {
     pub fn url(&self, name: &str) -> String {
         format!("{}://{}{}", if self.tls { "https" } else { "http" }, with_port(name, self.port), self.path)
     }
-}
-
-/// The decoder is that of forms, in which `+` and `&` mean more.
-pub(super) fn percent_decoded(text: &str) -> String {
-    let form = format!("={}", text.replace('+', "%2B").replace('&', "%26"));
-    form_urlencoded::parse(form.as_bytes()).map(|(_, value)| value).collect()
 }
 
 /// Whether a request can be sent to a URL.

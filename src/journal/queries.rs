@@ -1,6 +1,5 @@
 //! Read-only access to the SQLite file, even in a folder that cannot be written.
 
-use std::fmt::Write as _;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -10,6 +9,7 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, params};
 use super::error::JournalError;
 use super::store::EventRow;
 use refloat_base::ids::RunId;
+use refloat_base::percent;
 
 /// The time to wait while another process holds the file.
 pub(super) const BUSY: Duration = Duration::from_secs(5);
@@ -21,7 +21,7 @@ pub(super) fn read<T>(path: &Path, query: impl Fn(&Connection) -> rusqlite::Resu
     let cannot = matches!(&first, Err(error) if error.sqlite_error_code() == Some(ErrorCode::CannotOpen));
     // Without a write-ahead log, a file in a read-only folder has no writer and needs no locks.
     if cannot && !log_of(path).exists() && path.exists() {
-        let address = format!("file:{}?immutable=1", escaped(path));
+        let address = format!("file:{}?immutable=1", percent::encode_path(path.as_os_str().as_bytes()));
         let flags = READ | OpenFlags::SQLITE_OPEN_URI;
         return Connection::open_with_flags(address, flags).and_then(|c| ask(&c, &query)).map_err(fail);
     }
@@ -40,20 +40,6 @@ pub(super) fn log_of(path: &Path) -> PathBuf {
     let mut log = path.as_os_str().to_owned();
     log.push("-wal");
     log.into()
-}
-
-/// A path as a part of an address.
-fn escaped(path: &Path) -> String {
-    let mut address = String::new();
-    for byte in path.as_os_str().as_bytes() {
-        match byte {
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'/' | b'.' | b'-' | b'_' => address.push(char::from(*byte)),
-            _ => {
-                let _ = write!(address, "%{byte:02x}");
-            }
-        }
-    }
-    address
 }
 
 /// The runs from `?1` on and before `?2`, newest first, at most `?3`. Each is one step down the tree: however long runs are

@@ -11,10 +11,11 @@ use serde::{Deserialize, Serialize};
 
 use super::findings::ServerLinks;
 use super::message::{Message, MessageScope, MessageStatus, Topic};
-use super::wording::{advice, line, some, time};
+use super::wording::{advice, line, time};
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::digest::Digest;
 use refloat_base::health::{Health, area, service};
+use refloat_base::words::first_few;
 use refloat_journal::SurveyReading;
 use refloat_view::cluster_path;
 
@@ -231,7 +232,7 @@ impl WatchedCluster {
     fn text(&self) -> String {
         const HOSTS: usize = 5;
         let (SurveyReading { found, at, back, .. }, ServerLinks { url, inventory, .. }) = (&self.reading, &self.server);
-        let hosts = some(back.iter().cloned(), HOSTS).join(", ");
+        let hosts = first_few(back.iter(), HOSTS).join(", ");
         let paragraphs = [
             (self.has_alert && found.state == Health::Unknown && !self.reading.serves)
                 .then(|| "An alert fires, and refloat cannot tell why.".to_owned()),

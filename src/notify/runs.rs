@@ -6,9 +6,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::message::{Message, MessageScope, MessageStatus, Topic};
-use super::wording::{line, some, time};
+use super::wording::{line, time};
 use refloat_base::clock::Timestamp;
 use refloat_base::reason::ReasonCode;
+use refloat_base::words::first_few;
 use refloat_base::words::shorten;
 use refloat_event::Verdict;
 use refloat_journal::{ListedRun, Settlement};
@@ -145,7 +146,7 @@ impl NotifiedRun {
         about.extend(row.reason.iter().map(|reason| format!("Reason: {reason}")));
         if !row.owed().is_empty() {
             let hosts: BTreeSet<String> = row.duties.iter().map(|duty| duty.host.clone()).collect();
-            about.push(format!("It leaves {} on {}.", pending(row), some(hosts.into_iter(), DUTIES).join(", ")));
+            about.push(format!("It leaves {} on {}.", pending(row), first_few(hosts, DUTIES).join(", ")));
         }
         // earlier versions did not count that as a failure
         let remains = (row.code == Some(ReasonCode::SymptomRemains))
@@ -176,7 +177,7 @@ impl NotifiedRun {
         let (status, text) = if duties.is_empty() {
             (MessageStatus::Resolved, vec!["All pending work of this run is done or closed.".to_owned()])
         } else {
-            let work = format!("The run has left this work:\n{}", some(each, DUTIES).join("\n"));
+            let work = format!("The run has left this work:\n{}", first_few(each, DUTIES).join("\n"));
             (MessageStatus::Firing, self.keep_away().into_iter().chain([work, finish]).collect())
         };
         let hosts: BTreeSet<String> = duties.iter().map(|duty| duty.host.clone()).collect();

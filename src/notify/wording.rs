@@ -9,6 +9,7 @@ use super::findings::{CheckRound, Finding, ServerLinks};
 use super::message::{Message, MessageScope, MessageStatus, Topic};
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{DiagnosedState, Health, area};
+use refloat_base::words::first_few;
 use refloat_base::words::{clip, shorten};
 use refloat_report::escape;
 use refloat_view::start_path;
@@ -26,7 +27,7 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &CheckRound<'_>, c
         Change::Served(alert) => {
             let place = round.server.map(|server| format!(" on {}", server.inventory)).unwrap_or_default();
             let hosts: BTreeSet<String> = alert.findings.iter().filter_map(|one| one.host.clone()).collect();
-            let rest = format!("Still unreachable: {}.", some(hosts.into_iter(), HOSTS).join(", "));
+            let rest = format!("Still unreachable: {}.", first_few(hosts, HOSTS).join(", "));
             let text = vec![rest, format!("First seen {}.", time(alert.since))];
             (alert, MessageStatus::Resolved, format!("Resolved: the outage{place} is over"), vec![text])
         }
@@ -195,11 +196,11 @@ fn reasons(findings: &[Finding], shorten: fn(&str) -> &str) -> Vec<String> {
     for one in findings {
         hosts.entry(shorten(one.reason.trim_start_matches("unreachable: "))).or_default().extend(one.host.clone());
     }
-    let lines = hosts.into_iter().map(|(reason, hosts)| match some(hosts.into_iter(), HOSTS).join(", ").as_str() {
+    let lines = hosts.into_iter().map(|(reason, hosts)| match first_few(hosts, HOSTS).join(", ").as_str() {
         "" => reason.to_owned(),
         hosts => format!("{hosts}: {reason}"),
     });
-    some(lines, REASONS)
+    first_few(lines, REASONS)
 }
 
 fn aftermath(alert: &Alert, open: &[Alert]) -> Vec<Vec<String>> {
@@ -228,13 +229,7 @@ fn details(alert: &Alert, round: &CheckRound<'_>) -> String {
 
 fn list(heading: &str, names: &BTreeSet<String>) -> Vec<String> {
     let heading = (!names.is_empty()).then(|| heading.to_owned());
-    heading.into_iter().chain(some(names.iter().map(|name| format!("- {name}")), RUNBOOKS)).collect()
-}
-
-/// The first few, and how many more there are.
-pub(super) fn some(all: impl ExactSizeIterator<Item = String>, most: usize) -> Vec<String> {
-    let more = all.len().saturating_sub(most);
-    all.take(most).chain((more > 0).then(|| format!("and {more} more"))).collect()
+    heading.into_iter().chain(first_few(names.iter().map(|name| format!("- {name}")), RUNBOOKS)).collect()
 }
 
 /// `web-1`, or `3 hosts`.

@@ -11,6 +11,7 @@ use super::stored_hosts::{StoredHost, Values};
 use super::{Plan, StoredPlan};
 use refloat_base::digest::Digest;
 use refloat_base::span::Sources;
+use refloat_base::words::and_more;
 use refloat_inventory::{InVault, Inventory};
 use refloat_runbook::{Runbook, TemplateFiles};
 
@@ -171,7 +172,7 @@ pub(super) fn shown(old: &str, new: &str) -> Vec<String> {
             *left -= usize::from(kept);
             kept
         });
-        lines.push(format!("… and {more} more lines"));
+        lines.push(format!("… {} lines", and_more(more)));
     }
     lines
 }

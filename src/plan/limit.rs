@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{Sources, Span};
+use refloat_base::words::list_few;
 use refloat_inventory::{HostName, Selector, SelectorNames};
 use refloat_runbook::{RiskLevel, Runbook};
 use refloat_text::Sp;
@@ -53,13 +54,10 @@ impl HostLimit {
     pub(super) fn refusal(&self, what: &str, at: Span, hosts: &[HostName]) -> Option<Diagnostic> {
         const NAMED: usize = 5;
         let out: IndexSet<&str> = hosts.iter().map(HostName::as_str).filter(|host| !self.admits(host)).collect();
-        let names = out.iter().take(NAMED).copied().collect::<Vec<_>>().join(", ");
-        let more = match out.len() {
-            0 => return None,
-            1..=NAMED => String::new(),
-            all => format!(" and {} more", all - NAMED),
-        };
-        let message = format!("--limit leaves out {names}{more}, which this {what} needs");
+        if out.is_empty() {
+            return None;
+        }
+        let message = format!("--limit leaves out {}, which this {what} needs", list_few(out, NAMED));
         Some(Diagnostic::error("limit", at, message).help("widen --limit, or leave it out"))
     }
 }

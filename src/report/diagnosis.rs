@@ -11,6 +11,7 @@ use super::wrapping::wrap_lines;
 use refloat_base::health::{DiagnosedState, Health, service};
 use refloat_base::hooks::is_pause;
 use refloat_base::words::clip;
+use refloat_base::words::{and_more, list_few};
 use refloat_view::{
     CommandLine, DiagnosisView, DutyView, FailedRun, OpenRun, Recommendation, StatusMark, SurveyFindings,
 };
@@ -304,7 +305,7 @@ fn table(hosts: &[Row], layout: Layout, look: TerminalStyle) -> Vec<String> {
     let mut lines: Vec<String> = lines.iter().map(|line| cut(&format!("  {}", line.trim_end()), look.width)).collect();
     lines[0] = look.paint(DIM, &lines[0]);
     lines.retain(|_| layout.is_whole);
-    lines.extend((hidden > 0).then(|| format!("  and {hidden} more; `--output json` lists all")));
+    lines.extend((hidden > 0).then(|| format!("  {}; `--output json` lists all", and_more(hidden))));
     if !is_inline {
         let mut by_why: IndexMap<&str, Vec<String>> = IndexMap::new();
         for (why, group) in whys.iter().zip(&groups).filter(|(why, _)| !why.is_empty()) {
@@ -327,7 +328,7 @@ pub fn diagnosis_cells(hosts: &[Row]) -> Vec<Vec<String>> {
     let hidden: usize = groups.drain(ROWS.min(groups.len())..).map(|group| group.len()).sum();
     let mut cells: Vec<Vec<String>> = vec![keys.iter().map(|key| escape(key)).collect()];
     cells.extend(groups.iter().map(|group| keys.iter().map(|key| clip(&shared_cell(group, key))).collect()));
-    cells.extend((hidden > 0).then(|| vec![format!("and {hidden} more")]));
+    cells.extend((hidden > 0).then(|| vec![and_more(hidden)]));
     cells
 }
 
@@ -395,10 +396,7 @@ fn text(value: &Value) -> String {
 
 /// Up to three names, else the first and a count.
 pub(super) fn names<T: AsRef<str>>(all: &[T]) -> String {
-    match all {
-        [first, rest @ ..] if rest.len() > 2 => format!("{} and {} more", first.as_ref(), rest.len()),
-        _ => all.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(", "),
-    }
+    list_few(all.iter().map(AsRef::as_ref), if all.len() > 3 { 1 } else { 3 })
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Detects that a journal is running out of space. Pure.
 
+use refloat_base::words::bytes;
 use refloat_journal::JournalLocation;
 use refloat_journal::space::JournalSpace;
 
@@ -63,13 +64,6 @@ impl SpaceShortage {
             what: format!("the journal in {location} has grown to {}", bytes(space.database)),
         })
     }
-}
-
-/// Such as `1.5 GiB`.
-pub fn bytes(bytes: u64) -> String {
-    let units = [("TiB", 1 << 40), ("GiB", GIB), ("MiB", 1 << 20)];
-    let (name, unit) = units.into_iter().find(|(_, unit)| bytes >= *unit).unwrap_or(("KiB", 1 << 10));
-    format!("{}.{} {name}", bytes / unit, bytes % unit * 10 / unit)
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use crate::findings::Findings;
 use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput};
 use crate::peer_comparison::differences;
 use crate::witness::Testimony;
-use crate::words::age;
+use refloat_base::words::age;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::HostSet;
 

@@ -3,6 +3,7 @@
 use crate::host::{InspectedHost, ScriptOutput};
 use crate::system::UntestedVersion;
 use refloat_base::task::join_all;
+use refloat_base::words::version_numbers;
 
 /// A program, with the drill of its main recovery.
 pub struct TestedProgram {
@@ -25,7 +26,7 @@ impl TestedProgram {
     /// The numbers of a version such as `1.22.4+ent` that count.
     fn numbers(&self, version: &str) -> Option<Vec<u32>> {
         let count = if self.newest.is_empty() { 2 } else { self.newest.len() };
-        version.split(|c: char| !c.is_ascii_digit()).take(count).map(|number| number.parse().ok()).collect()
+        version_numbers(version).get(..count).map(<[u32]>::to_vec)
     }
 
     /// The newest of these versions, if it is newer than any that has run.

@@ -5,7 +5,7 @@ use indexmap::IndexMap;
 use crate::changes::{self, SettingsEdit};
 use crate::findings::Findings;
 use crate::text::mentions;
-use crate::words::age;
+use refloat_base::words::age;
 use refloat_facts::last_exit::{ErrorGroup, own_message};
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::HostSet;

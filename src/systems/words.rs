@@ -1,6 +1,6 @@
 //! The pieces of sentences and tables that all products use. Words are made last, and nothing reads them back.
 
-use refloat_base::words::shorten;
+use refloat_base::words::{list_few, shorten};
 
 /// Says that a part of a server was not compared, with the first line of the reason.
 pub fn uncompared(part: &str, why: impl std::fmt::Display) -> String {
@@ -9,10 +9,7 @@ pub fn uncompared(part: &str, why: impl std::fmt::Display) -> String {
 
 /// Lists the first few names, and counts the others.
 pub fn some_of(names: &[String]) -> String {
-    match names.split_at_checked(5) {
-        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
-        _ => names.join(", "),
-    }
+    list_few(names, 5)
 }
 
 /// Lines with columns that are as wide as their widest cell.
@@ -25,13 +22,4 @@ pub fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String
 
 pub fn or(text: Option<&String>, other: &str) -> String {
     text.map_or(other, String::as_str).to_owned()
-}
-
-pub fn age(seconds: u64) -> String {
-    match seconds {
-        ..120 => format!("{seconds} s"),
-        120..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
-    }
 }

@@ -11,6 +11,7 @@ use super::scope::Scope;
 use super::value::Value;
 use refloat_base::named_secrets::is_secret_setting;
 use refloat_base::secret::{MASK, masked_lines};
+use refloat_base::words::and_more;
 use refloat_base::words::shorten;
 
 /// The longest value that is shown, in characters.
@@ -283,7 +284,7 @@ impl<'a> Inspection<'a> {
             0 if wanted => (format!("`{}`", self.written(body)), "none".to_owned()),
             0 => (format!("`{}` to be false", self.written(body)), "none".to_owned()),
             1..=NAMED => (joined(&findings, " and ").expected, found),
-            more => (joined(&findings, " and ").expected, format!("{found} and {} more", more - NAMED)),
+            more => (joined(&findings, " and ").expected, format!("{found} {}", and_more(more - NAMED))),
         };
         let which = if every { "each" } else { "one" };
         ComparisonFinding {

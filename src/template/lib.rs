@@ -46,9 +46,7 @@ mod version;
 
 pub use argv::{check_stdin, check_words};
 pub use compiled::{CompiledText, respelled};
-pub use context::{
-    InContext, Json, Plain, ProgramNeed, Regex, Shell, ShellCall, ShellScript, TextContext, Url, Yaml, percent,
-};
+pub use context::{InContext, Json, Plain, ProgramNeed, Regex, Shell, ShellCall, ShellScript, TextContext, Url, Yaml};
 pub use context::{NameMention, ShellState, StallKind, StallingCommand, StrictScript};
 pub use context::{SessionLine, has_known_program, is_command, is_for_another_program, leftovers_of_argument, session};
 pub use data::DataTemplate;

@@ -1,7 +1,8 @@
 //! The addresses of a server's pages that messages link to.
 
 use indexmap::IndexMap;
-use url::form_urlencoded::{Serializer, byte_serialize};
+use refloat_base::percent;
+use url::form_urlencoded::Serializer;
 
 /// The prefix of the form fields for params.
 pub const PARAM_FIELD: &str = "param.";
@@ -11,8 +12,7 @@ pub const EMPTY_FIELD: &str = "empty";
 
 /// An invalid runbook is named after its file, so a name can hold anything.
 pub fn runbook_path(name: &str) -> String {
-    let encoded: String = byte_serialize(name.as_bytes()).collect();
-    format!("/runbooks/{}", encoded.replace('+', "%20").replace("%2F", "/"))
+    format!("/runbooks/{}", percent::encode_path(name))
 }
 
 /// The start form of a runbook, filled in.

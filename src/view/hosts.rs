@@ -1,5 +1,6 @@
 //! Abbreviates lists of hosts: `web-[01:20] and 3 more`.
 
+use refloat_base::words::and_more;
 use unicode_width::UnicodeWidthStr as _;
 
 /// The names in order, with ranges as in selectors. Those that do not fit into `width` are counted.
@@ -14,7 +15,7 @@ pub fn host_list(hosts: impl IntoIterator<Item = impl AsRef<str>>, width: usize)
         }
         few => few.iter().map(|name| ([name.before, name.digits, name.after].concat(), 1)).collect(),
     });
-    let more = |left: usize| if left == 0 { String::new() } else { format!(" and {left} more") };
+    let more = |left: usize| if left == 0 { String::new() } else { format!(" {}", and_more(left)) };
     let (mut list, mut left) = (String::new(), names.len());
     for (part, count) in parts {
         if !list.is_empty() {

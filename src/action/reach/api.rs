@@ -9,8 +9,8 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 use crate::StepLogin;
 use crate::words::refusal;
+use refloat_base::percent;
 use refloat_http::RequestTarget;
-use refloat_template::percent;
 use refloat_transport::{HostCommand, HostReader};
 
 use super::error::NoResponseCause;
@@ -223,7 +223,7 @@ impl ApiProduct {
                 Means::ServerName => found.files.server_name = text(),
                 Means::Argument(name) => {
                     let separator = if path.contains('?') || !arguments.is_empty() { '&' } else { '?' };
-                    let _ = write!(arguments, "{separator}{name}={}", percent(value));
+                    let _ = write!(arguments, "{separator}{name}={}", percent::encode(value));
                 }
                 Means::Header(name) => found.headers.push(((*name).to_owned(), value.to_owned())),
             }

@@ -7,9 +7,10 @@ use crate::words::{invalid, known, visible};
 use crate::written;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::nearest;
+use refloat_base::percent;
 use refloat_base::span::Span;
 use refloat_http::is_url;
-use refloat_template::{AnyText, EvalError, EvalErrorKind, Plain, Reference, RenderedText, Scope, Text, Url, percent};
+use refloat_template::{AnyText, EvalError, EvalErrorKind, Plain, Reference, RenderedText, Scope, Text, Url};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
 use super::api::{ApiProduct, PRODUCTS};
@@ -195,7 +196,7 @@ impl RequestTemplate {
             }
             text(rendered)
         };
-        let pair = |(name, value)| Ok(format!("{}={}", percent(name), percent(&text(value)?)));
+        let pair = |(name, value)| Ok(format!("{}={}", percent::encode(name), percent::encode(&text(value)?)));
         let pairs: Vec<String> = self.query(scope)?.into_iter().map(pair).collect::<Result<_, EvalError>>()?;
         let place = with_query(&text(self.place.render(scope)?)?, &pairs);
         match self.product {

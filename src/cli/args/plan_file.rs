@@ -12,6 +12,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
+use refloat_base::words::and_more;
 use refloat_check::{self as check, PlannedRunbook};
 use refloat_controller as controller;
 use refloat_plan::{self as plan, Plan, PlanFile};
@@ -137,7 +138,7 @@ fn check_files(
         print::tell(&drift::shown(one));
     }
     if differences.len() > SHOWN {
-        errln!("  … and {} more", differences.len() - SHOWN);
+        errln!("  … {}", and_more(differences.len() - SHOWN));
     }
     errln!("To use the files as they are now, make a new plan: {}", command(saved, file));
     errln!("It will be plan {0}; confirm it with --confirm VALUE@{0}.", now.digest.short());

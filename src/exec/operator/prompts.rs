@@ -19,6 +19,7 @@ use refloat_action::{Action, RerunEffect};
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::span::Span;
+use refloat_base::words::first_few;
 use refloat_event::{EventKind, GateAnswer, QuestionKind, Unit, Verdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan as plan;
@@ -258,10 +259,7 @@ fn shall_it(
     }
     let item = at.scope.index().map_or_else(String::new, |index| format!(" (item {index})"));
     let mut lines = vec![format!("Run this step{item}?")];
-    lines.extend(what.iter().take(SHOWN).map(|(what, placements)| format!("{}: {what}", placements.join(", "))));
-    if what.len() > SHOWN {
-        lines.push(format!("and {} more", what.len() - SHOWN));
-    }
+    lines.extend(first_few(what.iter().map(|(what, placements)| format!("{}: {what}", placements.join(", "))), SHOWN));
     let readers = plan::readers(&at.scope, step);
     if !readers.is_empty() {
         let readers: Vec<String> = readers.iter().map(|reader| format!("`{reader}`")).collect();

@@ -4,6 +4,7 @@ use super::members::Members;
 use crate::bolt::BoltTransaction;
 use crate::disk::FileReader;
 use crate::{FormatFault, ReadFailure};
+use refloat_base::words::version_numbers;
 
 /// The most bytes in the bucket of members.
 const MAX_MEMBERS: usize = 1 << 20;
@@ -39,9 +40,9 @@ async fn inspect(bolt: &mut BoltTransaction<'_>, path: &str) -> Result<Database,
     let foreign = |what: &str| ReadFailure(format!("{path} has {what} in a format that refloat does not know"));
     let mut found = Database::default();
     if let Some(version) = value(bolt, b"cluster", b"clusterVersion").await? {
-        let version = String::from_utf8_lossy(&version);
-        let mut numbers = version.split('.').map(|number| number.parse().ok());
-        (found.used, found.version) = (true, numbers.next().flatten().zip(numbers.next().flatten()));
+        let numbers = version_numbers(&String::from_utf8_lossy(&version));
+        found.used = true;
+        found.version = numbers.get(..2).map(|two| (two[0].into(), two[1].into()));
     }
     found.auth = value(bolt, b"auth", b"authEnabled").await?.is_some_and(|on| on == [1]);
     if let Some(index) = value(bolt, b"meta", b"consistent_index").await? {

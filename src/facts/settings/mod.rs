@@ -22,6 +22,7 @@ pub use self::query::{BlocksQuery, SettingKeys, SettingsQuery};
 use self::sources::Sources;
 use super::launch::{self, Launch};
 use super::{FactHost, ReadFailure};
+use refloat_base::words::first_few;
 
 /// The most problems that an error spells out.
 const MAX_SHOWN: usize = 3;
@@ -156,10 +157,5 @@ async fn move_to_host(
 
 fn summary(problems: &[String]) -> Option<String> {
     let distinct: IndexSet<&str> = problems.iter().map(String::as_str).collect();
-    let shown = distinct.iter().copied().take(MAX_SHOWN).collect::<Vec<_>>().join("; ");
-    match distinct.len() {
-        0 => None,
-        1..=MAX_SHOWN => Some(shown),
-        all => Some(format!("{shown}; and {} more", all - MAX_SHOWN)),
-    }
+    (!distinct.is_empty()).then(|| first_few(distinct, MAX_SHOWN).join("; "))
 }

@@ -8,10 +8,11 @@ use std::time::Duration;
 
 use sqlx::postgres::PgConnectOptions;
 
-use super::parameters::{ConnectionParameters, LibpqVariables, StoreUrlError, encode};
+use super::parameters::{ConnectionParameters, LibpqVariables, StoreUrlError};
 use super::schema;
 use super::tls::StoreTls;
 use crate::error::JournalError;
+use refloat_base::percent::encode;
 
 /// For each host, unless `connect_timeout` is set.
 const CONNECT: Duration = Duration::from_secs(5);

@@ -2,6 +2,7 @@
 //!
 //! No message repeats a value: in a URL that lacks percent-encoding, any part may be the password.
 
+use refloat_base::percent;
 use std::collections::BTreeMap;
 
 /// The environment, by name.
@@ -175,20 +176,11 @@ fn host_and_port(server: &str) -> Option<(&str, &str)> {
     port.bytes().all(|byte| byte.is_ascii_digit()).then_some((host, port))
 }
 
+/// As libpq, it refuses a lone `%` and a null byte. A password with either would else be sent in another form.
 fn decode(text: &str) -> Option<String> {
-    let mut pieces = text.split('%');
-    let mut bytes = pieces.next()?.as_bytes().to_vec();
-    for piece in pieces {
-        let (digits, rest) = piece.split_at_checked(2).filter(|(digits, _)| !digits.starts_with('+'))?;
-        bytes.push(u8::from_str_radix(digits, 16).ok().filter(|byte| *byte != 0)?);
-        bytes.extend(rest.bytes());
-    }
-    String::from_utf8(bytes).ok()
-}
-
-/// The opposite of [`decode`].
-pub fn encode(text: &str) -> String {
-    url::form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")
+    let is_whole = |piece: &str| piece.bytes().take(2).filter(u8::is_ascii_hexdigit).count() == 2;
+    let decoded = percent::decode(text);
+    (text.split('%').skip(1).all(is_whole) && !decoded.contains(['\0', char::REPLACEMENT_CHARACTER])).then_some(decoded)
 }
 
 #[cfg(test)]

@@ -15,8 +15,8 @@ use super::address::StoreAddress;
 use super::connector::{SOCKET, StoreConnector, StoreRoute, accept, carry};
 use super::database;
 use super::failure::{reason, within};
-use super::parameters::encode;
 use crate::error::JournalError;
+use refloat_base::percent::encode;
 use refloat_base::sync::Mutex;
 use refloat_base::{ByteStream, task};
 

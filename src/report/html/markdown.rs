@@ -3,13 +3,13 @@
 //! The parser never sees a value: a token stands in its place, and the value returns as text. Raw HTML is text too, and an
 //! image is a link. Authors also write commands outside of backticks, so globs and backslashes stay as they are.
 
-use std::fmt::Write as _;
 use std::ops::Range;
 
 use maud::{Markup, PreEscaped, html};
 use pulldown_cmark::{Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use super::parts::text;
+use refloat_base::percent;
 use refloat_view::{QUESTION_LABELS, QuestionParts};
 
 /// A token is the number of its value between these two private characters.
@@ -277,14 +277,7 @@ fn is_link(tag: &Tag<'_>) -> bool {
 
 /// Percent-encodes a value. `%` stays, since the author may have used `url()`.
 fn in_url(value: &str) -> String {
-    value.trim_end().bytes().fold(String::new(), |mut url, byte| {
-        if byte.is_ascii_alphanumeric() || b"-._~/%".contains(&byte) {
-            url.push(byte.into());
-        } else {
-            let _ = write!(url, "%{byte:02X}");
-        }
-        url
-    })
+    percent::encode_path(value.trim_end()).replace("%25", "%")
 }
 
 /// The first URL in a text, without the signs of its sentence.

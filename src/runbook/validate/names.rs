@@ -15,6 +15,7 @@ use refloat_action::probe::{ParseFormat, Probe};
 use refloat_base::diag::Diagnostic;
 use refloat_base::nearest::nearest;
 use refloat_base::span::Span;
+use refloat_base::words::list_few;
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, RefBase};
 use refloat_text::HostAmount;
@@ -145,10 +146,7 @@ impl Wrong {
         match nearest(name, known.iter().copied()) {
             Some(near) => Self { is_typo: true, ..wrong }.help(format!("did you mean `{near}`?")),
             None if known.is_empty() => wrong,
-            None if known.len() > NAMED => {
-                wrong.help(format!("available: {} and {} more", known[..NAMED].join(", "), known.len() - NAMED))
-            }
-            None => wrong.help(format!("available: {}", known.join(", "))),
+            None => wrong.help(format!("available: {}", list_few(known, NAMED))),
         }
     }
 }

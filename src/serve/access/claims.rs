@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::id_token::strings;
 use super::settings::{NAME_RULE, is_name};
+use refloat_base::words::list_few;
 
 /// Claims that say nothing about the person.
 const TECHNICAL: [&str; 12] =
@@ -98,10 +99,7 @@ fn paths(value: &Value, before: &str, all: &mut Vec<String>) {
 
 fn listed(names: &[String]) -> String {
     const MOST: usize = 30;
-    let shown: Vec<String> =
-        names.iter().take(MOST).map(|name| format!("`{:.100}`", name.replace(char::is_control, " "))).collect();
-    let more = names.len().checked_sub(MOST).filter(|more| *more > 0).map(|more| format!(" and {more} more"));
-    format!("{}{}", shown.join(", "), more.unwrap_or_default())
+    list_few(names.iter().map(|name| format!("`{:.100}`", name.replace(char::is_control, " "))), MOST)
 }
 
 #[cfg(test)]

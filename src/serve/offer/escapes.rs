@@ -8,6 +8,7 @@ use crate::approval_rule::RequiredApprovals;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::health::area;
 use refloat_base::span::Sources;
+use refloat_base::words::list_few;
 use refloat_inventory::{HostName, Inventory};
 use refloat_project::{self as project, CatalogEntry};
 use refloat_runbook::{RiskLevel, Runbook};
@@ -54,7 +55,7 @@ pub(super) fn escapes(
         } else {
             (runbook, format!("the destructive runbook {runbook}"), Some(book.risk.span))
         };
-        let hosts = some(&hosts);
+        let hosts = list_few(&hosts, NAMED);
         let message = format!("one person can start {subject} on hosts of {name} that `approvals` protects: {hosts}");
         let help = format!("add `{{ areas: [ {} ] }}` to `approvals` in serve.yaml", area(runbook));
         found.entry(key).or_insert(Diagnostic { span, ..warning(CODE, message).help(help) });
@@ -82,9 +83,4 @@ fn changing_runbook(
 /// Whether it is a built-in runbook of a system. Such a one keeps to its groups and its area.
 fn is_of_system(one: &CatalogEntry) -> bool {
     one.is_built_in() && !project::is_example(&one.file)
-}
-
-fn some(hosts: &[&str]) -> String {
-    let (named, others) = hosts.split_at(hosts.len().min(NAMED));
-    if others.is_empty() { named.join(", ") } else { format!("{} and {} more", named.join(", "), others.len()) }
 }

@@ -15,6 +15,7 @@ use crate::jobs::FiringAlerts;
 use crate::team::{Alarm, AlarmKind, AwaitedInput, Board, BoardFinding, BoardRow, BoardRun, ServedCluster};
 use refloat_base::health::{AdvisedRecovery, DiagnosedState, Health, area, service};
 use refloat_base::words::count;
+use refloat_base::words::list_few;
 use refloat_journal::ListedRun;
 use refloat_report::html::{badge, section, text, tone};
 use refloat_view::{Readiness, ReadinessRow, StatusMark, cluster_path, start_path};
@@ -151,7 +152,7 @@ impl Lead<'_> {
                 div.advice {
                     p {
                         b { "First: " } "finish the " (pending([due.run]).noun())
-                        " on " (text(&some(&due.servers))) ", which can be reached now."
+                        " on " (text(&list_few(&due.servers, SHOWN))) ", which can be reached now."
                     }
                     (self.duties_button(due.run, "primary"))
                 }
@@ -267,7 +268,7 @@ impl Lead<'_> {
         html! {
             div {
                 (self.about(one))
-                @for (step, hosts) in hosts { p { code { (text(step)) } " on " (text(&some(&hosts))) } }
+                @for (step, hosts) in hosts { p { code { (text(step)) } " on " (text(&list_few(&hosts, SHOWN))) } }
                 @if let Some(advice) = &one.run.keep_away { p { (badge(StatusMark::Doubt, advice)) } }
             }
             @if has_button { (self.duties_button(one, "")) }
@@ -364,10 +365,4 @@ fn folded(runs: &[&BoardRun], render: impl Fn(&BoardRun) -> Markup) -> Markup {
         (list(shown))
         @if !others.is_empty() { details.more { summary { (others.len()) " older" } (list(others)) } }
     }
-}
-
-/// The first few names, and how many more there are.
-fn some(names: &IndexSet<&str>) -> String {
-    let first = names.iter().take(SHOWN).copied().collect::<Vec<_>>().join(", ");
-    if names.len() > SHOWN { format!("{first} and {} more", names.len() - SHOWN) } else { first }
 }

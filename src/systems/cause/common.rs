@@ -5,7 +5,7 @@ use crate::copies::DataCopy;
 use crate::peer_comparison::PeerDifference;
 use crate::raft::ProductNames;
 use crate::refusal::Refusals;
-use crate::words::age;
+use refloat_base::words::age;
 use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 

@@ -18,6 +18,7 @@ use crate::findings::Findings;
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
+use refloat_base::percent;
 use refloat_base::task::join_all;
 use refloat_quorum::{HostSet, ServingState};
 
@@ -93,7 +94,7 @@ async fn compare(host: &InspectedHost<'_>, server: &ConsulServer) -> HostAnswer<
     if services.is_empty() && checks.is_empty() {
         return if server.own.acls_deny { Err(hidden()) } else { Ok(Gap::default()) };
     }
-    let name: String = url::form_urlencoded::byte_serialize(server.own.node_name.as_bytes()).collect();
+    let name = percent::encode(&server.own.node_name);
     let [node, health] = ["catalog", "health"].map(|kind| format!("/v1/{kind}/node/{}", name.replace('+', "%20")));
     let (listed, health) = tokio::join!(get::<Option<Listed>>(host, &node), get::<Vec<Check>>(host, &health));
     let (listed, health) = (listed?.or((!server.own.acls_deny).then(Listed::default)).ok_or_else(hidden)?, health?);

@@ -7,8 +7,8 @@ use crate::address::{ip, place};
 use crate::raft::compare::{ServerProfile, digest};
 use crate::settings::{SettingKind, SettingSources};
 use crate::snapshot_limits::{RequestLimit, SnapshotLimits};
-use crate::text::version_numbers;
 use crate::tls::CertificateName;
+use refloat_base::words::version_numbers;
 use refloat_facts::launch::Launch;
 
 crate::settings! {

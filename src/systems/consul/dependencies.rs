@@ -11,6 +11,7 @@ use super::own_service::{anonymous, judge};
 use crate::checks::{ReadingResult, RequestLogin, ServiceChecks};
 use crate::findings::Findings;
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
+use refloat_base::percent;
 use refloat_base::task::join_all;
 use refloat_quorum::ServingState;
 
@@ -59,7 +60,7 @@ impl Replication {
 }
 
 async fn read_datacenter(host: &InspectedHost<'_>, site: String) -> (String, ReadingResult) {
-    let name: String = url::form_urlencoded::byte_serialize(site.as_bytes()).collect();
+    let name = percent::encode(&site);
     let answer = host.get("consul", &format!("/v1/status/leader?dc={name}")).await;
     let has_leader = |answer: &HttpAnswer| answer.body::<String>().is_ok_and(|leader| !leader.is_empty());
     (site, judge(&answer, RequestLogin::NotNeeded, "a leader", has_leader))

@@ -1,7 +1,8 @@
 //! The evidence that only Nomad has.
 
 use crate::cause::Cause;
-use crate::words::{age, some_of};
+use crate::words::some_of;
+use refloat_base::words::age;
 use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 

@@ -11,6 +11,7 @@ use crate::examine::{self, ApiState, ExaminedServer};
 use crate::findings::Findings;
 use crate::host::InspectedHost;
 use crate::raft::those;
+use refloat_base::percent;
 use refloat_base::task::join_all;
 use refloat_quorum::{HostSet, ServerRole, SurveyRow};
 
@@ -41,7 +42,7 @@ fn is_lost(client: &NomadServer) -> bool {
 async fn status(host: &InspectedHost<'_>, client: &NomadServer, leader: Option<&NomadApi<'_>>) -> Option<String> {
     let (leader, folder) = (leader?, client.own.config.client_folder()?);
     let id = host.read(&format!("{folder}/client-id")).await.ok()?;
-    let id: String = url::form_urlencoded::byte_serialize(id.as_bytes()).collect();
+    let id = percent::encode(&id);
     Some(leader.get::<Node>(&format!("/v1/node/{id}")).await.1?.status)
 }
 

@@ -11,8 +11,9 @@ use crate::checks::ReadingResult;
 use crate::findings::Findings;
 use crate::host::{ReadOnlyScript, ScriptOutput};
 use crate::text::distinct;
-use crate::words::{age, some_of};
+use crate::words::some_of;
 use refloat_base::task::join_all;
+use refloat_base::words::age;
 use refloat_base::words::{count, shorten};
 use refloat_facts::last_exit::without_secrets;
 

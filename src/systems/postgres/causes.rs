@@ -11,7 +11,8 @@ use crate::postgres::pause::PatroniResume;
 use crate::postgres::refusals::{CannotLead, WayIn};
 use crate::postgres::words;
 use crate::text::mentions;
-use crate::words::{age, some_of};
+use crate::words::some_of;
+use refloat_base::words::age;
 use refloat_base::words::bytes;
 use refloat_quorum::HostSet;
 

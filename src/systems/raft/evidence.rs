@@ -9,7 +9,7 @@ use crate::raft::census::ServerShortfall;
 use crate::raft::entries::EntryDifference;
 use crate::raft::refusals::IncompleteInventory;
 use crate::raft::{ProductNames, hints};
-use crate::words::age;
+use refloat_base::words::age;
 use refloat_base::words::bytes;
 use refloat_facts::ReadLimit;
 use refloat_quorum::HostSet;

@@ -1,7 +1,7 @@
 //! The evidence that only Vault has.
 
 use crate::cause::Cause;
-use crate::words::age;
+use refloat_base::words::age;
 use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 

@@ -7,6 +7,7 @@ use secrecy::ExposeSecret as _;
 
 use crate::error::EvalErrorKind as Kind;
 use crate::value::Value;
+use refloat_base::percent;
 
 /// A kind of place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -124,7 +125,7 @@ pub(crate) fn apply(escape: &Escape, value: &Value, written: &str) -> Result<Str
         Escape::UrlHostPart => Err(unfit("a host name has only letters, digits, dots and dashes")),
         Escape::UrlPort if text.parse::<u16>().is_ok() && !text.starts_with('+') => Ok(text),
         Escape::UrlPort => Err(unfit("expected a port")),
-        Escape::UrlPath | Escape::UrlQuery => Ok(percent(&text)),
+        Escape::UrlPath | Escape::UrlQuery => Ok(percent::encode(&text)),
         Escape::Regex => Ok(regex_literal(&text)),
     }
 }
@@ -199,20 +200,6 @@ fn inside_json(text: &str) -> String {
                 let _ = write!(out, "\\u{:04x}", u32::from(c));
             }
             c => out.push(c),
-        }
-    }
-    out
-}
-
-/// Percent-encodes everything but the unreserved characters of RFC 3986.
-pub fn percent(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            out.push(char::from(byte));
-        } else {
-            // Writing to a string cannot fail.
-            let _ = write!(out, "%{byte:02X}");
         }
     }
     out

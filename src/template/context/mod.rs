@@ -32,7 +32,6 @@ mod yaml;
 use super::ast::{Block, Ex, ExKind, Node};
 use super::problem::TemplateProblem;
 
-pub use escape::percent;
 pub(super) use escape::{Escape, apply};
 pub use shell_calls::{ProgramNeed, ShellCall};
 pub use shell_pasted::leftovers_of_argument;

@@ -2,8 +2,8 @@
 //! before evaluation, and rejects them anywhere else.
 
 use super::{Cx, Fault, list_arg, text_arg};
-use crate::context::percent;
 use crate::value::Value;
+use refloat_base::percent;
 
 pub(super) fn words(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     list_arg(args, 0).map(|_| args[0].clone())
@@ -49,9 +49,9 @@ pub(super) fn sql(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 pub(super) fn url(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     match &args[0] {
         Value::Int(_) | Value::Float(_) | Value::Spelled(_) | Value::Host(_) => {
-            Ok(percent(&args[0].to_text().unwrap_or_default()).into())
+            Ok(percent::encode(&args[0].to_text().unwrap_or_default()).into())
         }
-        _ => Ok(percent(text_arg(args, 0)?).into()),
+        _ => Ok(percent::encode(text_arg(args, 0)?).into()),
     }
 }
 
@@ -61,5 +61,5 @@ pub(super) fn url_path(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     if segments.clone().any(|segment| matches!(segment, "." | "..")) {
         return Err(Fault::Bad("`.` and `..` in a path lead to another folder".to_owned()));
     }
-    Ok(segments.map(percent).collect::<Vec<_>>().join("/").into())
+    Ok(segments.map(percent::encode).collect::<Vec<_>>().join("/").into())
 }

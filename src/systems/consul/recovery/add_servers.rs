@@ -10,7 +10,7 @@ use crate::raft::those;
 use crate::recovery::{Case, Recovery};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionRequest;
-use crate::text::version_numbers;
+use refloat_base::words::version_numbers;
 use refloat_quorum::HostSet;
 
 const CHECKS: ConsulChecks = ConsulChecks::FOR_WRITES;
