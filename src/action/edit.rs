@@ -222,7 +222,10 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
 fn group_reference<'a>(line: &'a str, matches: &str) -> Option<&'a str> {
     static GROUP: LazyLock<regex::bytes::Regex> = LazyLock::new(|| dialect::pattern(r"(?:^|[^\\])\((?:\?P?<|[^?])"));
     static REFERENCE: LazyLock<regex::bytes::Regex> = LazyLock::new(|| dialect::pattern(r"\\(?:[1-9]|g<\w+>)"));
-    REFERENCE.find(line.as_bytes()).filter(|_| GROUP.is_match(matches.as_bytes())).map(|found| &line[found.range()])
+    if !GROUP.is_match(matches.as_bytes()) {
+        return None;
+    }
+    REFERENCE.find(line.as_bytes()).map(|found| &line[found.range()])
 }
 
 /// The syntax of a document; `None` for a line-based file.
@@ -303,7 +306,7 @@ impl EditAction {
                     (true, None) => format!("delete the line {shown}"),
                     (true, Some(pattern)) => format!("delete the line that matches `{pattern}`"),
                 };
-                let (dialect, line) = (FileDialect::of_path(path), line.filter(|_| !absent));
+                let (dialect, line) = (FileDialect::of_path(path), if absent { None } else { line });
                 Ok((
                     EditChange::Line { dialect, grammar: FileGrammar::of_path(path), section, line, find },
                     words,

@@ -134,7 +134,7 @@ pub(super) fn stopped(done: WorkResult, work: &UnitWork) -> Result<WorkResult, A
         return Ok(done);
     }
     let said = clip(String::from_utf8_lossy(&done.stderr).trim());
-    let idle = work.idle.filter(|_| done.idle);
+    let idle = if done.idle { work.idle } else { None };
     let after = Duration::from_millis(done.millis);
     let printed = Box::new(done.into());
     Err(match idle {

@@ -105,7 +105,7 @@ pub struct UnfitScript {
 impl ScriptFile {
     /// Makes `command` run this script. With `signed`, the first line has the file name, for simulated hosts.
     pub fn put_into(self, command: &mut HostCommand, source: &ScriptSource, signed: bool) -> Result<(), EvalError> {
-        let name = source.name().filter(|_| signed || self.interpreter.is_some());
+        let name = if signed || self.interpreter.is_some() { source.name() } else { None };
         let first = name.map(|name| format!("{NAMED}{}\n", name.value)).unwrap_or_default();
         let Some(words) = self.interpreter else {
             command.script = first + &self.text;

@@ -332,7 +332,7 @@ impl Change {
     /// The change script, preceded by `first`.
     fn text(&self, first: &str) -> String {
         let (limit, factor) = (limit(self.work.timeout), patience::factor());
-        let give_up = self.login.give_up_after.filter(|_| !self.wait).map(|after| after.as_secs().to_string());
+        let give_up = if self.wait { None } else { self.login.give_up_after.map(|after| after.as_secs().to_string()) };
         manager::script(
             &self.name,
             &self.login.services,
@@ -368,7 +368,7 @@ impl Change {
 
     /// The order that its undo repeats.
     fn again(&self) -> Option<&'static str> {
-        self.state.filter(|_| self.repeats).map(WantedServiceState::word)
+        if self.repeats { self.state.map(WantedServiceState::word) } else { None }
     }
 
     /// Describes the wanted state.

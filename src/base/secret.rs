@@ -344,7 +344,7 @@ fn without_beginnings(text: &str, forms: &[SecretString]) -> String {
     let pieces: Vec<&str> = text.split(CUT).collect();
     let last = pieces.len() - 1;
     let masked = pieces.into_iter().enumerate().map(|(n, piece)| {
-        let longest = forms.iter().filter(|_| n < last).map(|form| overlap(piece, form.expose_secret())).max();
+        let longest = if n < last { forms.iter().map(|form| overlap(piece, form.expose_secret())).max() } else { None };
         match longest {
             Some(bytes) if bytes >= PIECE => format!("{}{MASK}", &piece[..piece.len() - bytes]),
             _ => piece.to_owned(),

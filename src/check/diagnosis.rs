@@ -188,7 +188,9 @@ impl Diagnoser<'_> {
         let early = read(&plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
         let diagnosis = self.conclude(surveys, &params, &plans, &early);
         let has_time = transport.silences().is_some() && clock.elapsed() < QUICK_READING;
-        if let Some(fit) = diagnosis.fits.first().filter(|_| has_time) {
+        if let Some(fit) = diagnosis.fits.first()
+            && has_time
+        {
             let plan = Arc::clone(&fit.made.plan);
             Box::pin(exec::find_silences(plan, Arc::clone(&transport), hasty.reached(), cancel.clone())).await;
         }

@@ -100,7 +100,7 @@ fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
             (false, true) => "the runbook begins with no symptom and no look",
             (false, false) => "every look has failed",
         };
-        let closed = state.closed().filter(|_| is_cut_short).map(|(_, closed)| closed.reason.text.to_string());
+        let closed = if is_cut_short { state.closed().map(|(_, closed)| closed.reason.text.to_string()) } else { None };
         reasons.push(closed.unwrap_or_else(|| otherwise.to_owned()));
     }
     AlertFindings {

@@ -68,7 +68,10 @@ impl InvalidRunbooks {
 
     /// Writes the list, if it changed.
     pub fn write(&self) -> Result<(), Box<dyn std::error::Error>> {
-        let Some(state) = self.state.as_ref().filter(|_| self.changed) else { return Ok(()) };
+        if !self.changed {
+            return Ok(());
+        }
+        let Some(state) = self.state.as_ref() else { return Ok(()) };
         // creates the folder, and refuses one that others can access
         Journal::open(state, Arc::new(SystemClock::default()), Redactor::default())?;
         let file = state.join(FILE);

@@ -147,11 +147,14 @@ impl Absent {
         if *ssh_name != member.address && !cluster.uses_host_names && !destination.contains(&member.address) {
             (ssh_name, destination) = (&member.address, leads_to(&member.address).await);
         }
-        if let Some((alias, names)) = aliases.of(member).filter(|_| *ssh_name == member.address) {
+        if let Some((alias, names)) = aliases.of(member)
+            && *ssh_name == member.address
+        {
             ssh_name = alias;
             destination.extend_from_slice(names);
         }
-        let unknown = aliases.unknown.as_ref().filter(|_| *ssh_name == member.address && aliases.of(member).is_none());
+        let unknown =
+            if *ssh_name == member.address && aliases.of(member).is_none() { aliases.unknown.as_ref() } else { None };
         let doubt = unknown.map(|why| format!("cannot tell whether ssh has an alias for {ssh_name}: {why}"));
         let is_hint = !cluster.missing.contains(member);
         Self { survey, member: member.clone(), is_hint, ssh_name: ssh_name.clone(), destination, doubt }
@@ -266,7 +269,9 @@ impl Diagnoser<'_> {
     ) -> Vec<Absent> {
         let members: Vec<&FoundMember> = cluster.missing.iter().chain(&cluster.hinted).collect();
         let (like, mut aliases) = (like.and_then(|name| self.inventory.host(name)), Aliases::default());
-        if let Some(host) = like.filter(|_| !members.is_empty()).map(|host| exec::address(&host.name, Some(host))) {
+        if !members.is_empty()
+            && let Some(host) = like.map(|host| exec::address(&host.name, Some(host)))
+        {
             let link = transport.connect(&host).await.ok();
             aliases = Aliases::near(&host, link.as_ref().map(|link| link.look())).await;
         }

@@ -113,7 +113,10 @@ impl DiagnosisHistory {
         };
         let news: Vec<_> =
             all.filter(|diagnosis| diagnosis.is_news(&self.diagnoses) || follows_run(diagnosis)).collect();
-        let Some(location) = self.location.clone().filter(|_| !news.is_empty()) else { return Ok(()) };
+        if news.is_empty() {
+            return Ok(());
+        }
+        let Some(location) = self.location.clone() else { return Ok(()) };
         in_time(async {
             let journal = tokio::task::spawn_blocking(move || Journal::write_at(&location)).await??;
             Ok(journal.add_diagnoses(&news).await?)

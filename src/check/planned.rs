@@ -137,8 +137,8 @@ pub fn origin(inputs: PlanInputs<'_>, plan: &Arc<Plan>) -> RunOrigin {
         redactor.learn(&secret);
     }
     let whole = |path: &Path| {
-        let whole =
-            std::path::absolute(path).ok().filter(|_| !built_in::is_below(path)).unwrap_or_else(|| path.to_owned());
+        let whole = if built_in::is_below(path) { None } else { std::path::absolute(path).ok() };
+        let whole = whole.unwrap_or_else(|| path.to_owned());
         redactor.redact_value(whole.to_string_lossy())
     };
     let inventory =

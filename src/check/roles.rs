@@ -25,7 +25,10 @@ struct Role {
 impl Role {
     fn all(plan: &Plan, rehearsed: &[String]) -> Vec<Self> {
         let role = |(name, value): (&refloat_text::Sp<String>, _)| {
-            let hosts = plan.targets.get(&name.value).filter(|_| rehearsed.contains(&name.value))?;
+            if !rehearsed.contains(&name.value) {
+                return None;
+            }
+            let hosts = plan.targets.get(&name.value)?;
             let selector = Selector::decode(value, &Diagnostics::new())?;
             let base = selector.positions_in()?;
             let group = plan.targets.get(base).cloned().or_else(|| plan::named_hosts(base, &plan.inventory))?;

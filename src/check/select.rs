@@ -62,7 +62,8 @@ impl<'a> RunbookSelector<'a> {
     fn inventory(&self) -> Option<&Inventory> {
         let read = || {
             let (PlanningScope { inventory, read, .. }, diags) = (self.scope, Diagnostics::new());
-            project::inventory(inventory, read, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
+            let found = project::inventory(inventory, read, &mut Sources::default(), &diags);
+            if diags.has_errors() { None } else { found }
         };
         self.inventory.get_or_init(read).as_ref()
     }
@@ -101,7 +102,7 @@ impl<'a> RunbookSelector<'a> {
         }
         let (attempts, left_out) = self.plan(files, &StandInServers::default(), table);
         let others = left_out.iter().chain(ungrouped.books());
-        let unknown_param = unknown_param(self.scope.params, &attempts, others).filter(|_| self.is_shared);
+        let unknown_param = if self.is_shared { unknown_param(self.scope.params, &attempts, others) } else { None };
         Ok(RunbookSelection { attempts, ungrouped, unknown_param })
     }
 

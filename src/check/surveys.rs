@@ -60,7 +60,8 @@ pub async fn apply_surveys(
     let at = SystemClock::default().now();
     let mut diagnosis = diagnoser.diagnose(&surveys, transport.clone(), cancel).await;
     // a server follows only the clusters that have their group
-    if let Some(journal) = journal.filter(|_| found.is_empty())
+    if let Some(journal) = journal
+        && found.is_empty()
         && let Err(why) = diagnoser.store((&diagnosis, at), journal, transport, cancel).await
     {
         diagnosis.warnings.push(format!("cannot store the state of the clusters: {why}"));

@@ -7,7 +7,10 @@ use refloat_text::built_in;
 /// The folder around the `runbooks` that a runbook lies in, else the folder of its file. A repository that is itself called
 /// `runbooks` is the project. A built-in runbook has none.
 pub fn folder_of(runbook: &str) -> Option<PathBuf> {
-    let file = std::path::absolute(runbook).ok().filter(|_| !built_in::is_below(Path::new(runbook)))?;
+    if built_in::is_below(Path::new(runbook)) {
+        return None;
+    }
+    let file = std::path::absolute(runbook).ok()?;
     let own = file.parent()?;
     let own = own.canonicalize().ok().filter(|_| own.iter().any(|part| part == "..")).unwrap_or_else(|| own.to_owned());
     let folder = match own.ancestors().find(|folder| folder.ends_with("runbooks")) {

@@ -102,7 +102,8 @@ pub(super) fn settings<T: DeserializeOwned>(text: &str) -> Result<T> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let tree = text::parse(sources.add("", text), text, &diags);
     let settings = tree.and_then(|tree| text::decode(&text::split(&tree, &["source"]).1, &diags));
-    settings.filter(|_| !diags.has_errors()).ok_or_else(|| {
+    let settings = if diags.has_errors() { None } else { settings };
+    settings.ok_or_else(|| {
         let mistakes = diags.sorted().into_iter().map(|found| {
             let line = found.span.map_or(1, |span| sources.position(span).0);
             let help = found.help.map(|help| format!(" ({help})")).unwrap_or_default();

@@ -201,7 +201,10 @@ impl RunState {
 
     /// How to recover only the hosts that have the symptom, if others lack it.
     pub fn symptom_advice(&self) -> Option<&Redacted> {
-        self.symptoms.iter().find_map(|(_, hosts)| hosts.advice.as_ref()).filter(|_| !self.symptom_hosts().is_empty())
+        if self.symptom_hosts().is_empty() {
+            return None;
+        }
+        self.symptoms.iter().find_map(|(_, hosts)| hosts.advice.as_ref())
     }
 
     /// The steps that the dry run could not look at, and the number of its changing steps.

@@ -96,7 +96,10 @@ fn read(at: &WalkPosition, references: &[Reference], host: Option<&str>, into: &
     let view = HostValues::new(&at.scope, host, None);
     for reference in references {
         let root = reference.path.first().map_or("", String::as_str);
-        let Some(expression) = reference.expression().filter(|_| KEPT.contains(&root)) else { continue };
+        if !KEPT.contains(&root) {
+            continue;
+        }
+        let Some(expression) = reference.expression() else { continue };
         // the code that needs the value reports the error
         if let Ok(value) = Expr::from(expression.as_str()).eval(&view) {
             // masked before it is cut, while its keys and lines are whole

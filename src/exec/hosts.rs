@@ -68,7 +68,10 @@ impl Hosts {
     /// The way to a host by the SSH settings. A simulated run must not depend on those.
     pub(super) async fn destination(&self, host: Option<&Host>) -> SshDestination {
         let is_real = self.links.values().flatten().any(|link| !link.is_simulated());
-        let Some(host) = host.filter(|_| is_real) else { return SshDestination::default() };
+        if !is_real {
+            return SshDestination::default();
+        }
+        let Some(host) = host else { return SshDestination::default() };
         if let Some(known) = self.destinations.lock().get(&host.name) {
             return known.clone();
         }

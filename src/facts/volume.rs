@@ -122,7 +122,7 @@ impl Survey {
                     let number = |text: &str| text.parse::<u64>().ok();
                     place.free_bytes =
                         number(blocks).zip(number(size)).map(|(blocks, size)| blocks.saturating_mul(size));
-                    place.free_inodes = number(free).filter(|_| *inodes != "0");
+                    place.free_inodes = if *inodes == "0" { None } else { number(free) };
                     // the blocks that are reserved for root count as neither used nor free
                     let used = number(all).zip(number(unused)).map(|(all, unused)| all.saturating_sub(unused));
                     let usable = used.zip(number(blocks)).map(|(used, free)| used.saturating_add(free));

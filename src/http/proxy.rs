@@ -28,7 +28,10 @@ impl Proxy {
     pub fn to(target: &RequestTarget, variables: fn(&str) -> Option<String>) -> Result<Option<Self>, FailureStage> {
         let either = |name: &str| variables(&name.to_lowercase()).or_else(|| variables(name));
         let exempt = either("NO_PROXY").is_some_and(|list| list.split([',', ' ']).any(|entry| covers(entry, target)));
-        let Some(url) = either("HTTPS_PROXY").filter(|_| target.tls && !exempt) else { return Ok(None) };
+        if !target.tls || exempt {
+            return Ok(None);
+        }
+        let Some(url) = either("HTTPS_PROXY") else { return Ok(None) };
         let url = if url.contains("://") { url } else { format!("http://{url}") };
         let url = Url::parse(&url).ok().filter(|url| url.scheme() == "http");
         let url = url.ok_or(FailureStage::InvalidProxy)?;

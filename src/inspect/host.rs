@@ -227,7 +227,11 @@ impl<'a> InspectedHost<'a> {
 
     /// Its address for other hosts, also if only the SSH settings know its name.
     pub fn ssh_address(&self) -> &str {
-        self.destination.first().filter(|_| self.address.parse::<IpAddr>().is_err()).map_or(self.address, |name| name)
+        if self.address.parse::<IpAddr>().is_err() {
+            self.destination.first().map_or(self.address, |name| name)
+        } else {
+            self.address
+        }
     }
 
     /// Whether a name, a bare address or an ID is its own.

@@ -21,7 +21,10 @@ impl RecordShape {
 
     /// The position of the first key of a path that does not exist, and the keys that do exist there.
     pub fn first_unknown(&self, path: &[&str]) -> Option<(usize, Vec<&str>)> {
-        let (key, rest) = path.split_first().filter(|_| !self.0.is_empty())?;
+        if self.0.is_empty() {
+            return None;
+        }
+        let (key, rest) = path.split_first()?;
         match self.0.get(*key) {
             Some(inner) => inner.first_unknown(rest).map(|(at, known)| (at + 1, known)),
             None => Some((0, self.keys())),

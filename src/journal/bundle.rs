@@ -240,7 +240,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Bundle, JournalError> {
         if file.file.contains('/') || file.file.starts_with('.') || ["lock", AWAY].contains(&file.file.as_str()) {
             return Err(not_one(format!("invalid file name `{}`", file.file)));
         }
-        let content = rest.get(..file.len).filter(|_| rest.get(file.len) == Some(&b'\n'));
+        let content = if rest.get(file.len) == Some(&b'\n') { rest.get(..file.len) } else { None };
         let content = content.ok_or_else(|| not_one("it is truncated"))?;
         rest = &rest[file.len + 1..];
         files.insert(file.file, content.to_vec());

@@ -135,7 +135,10 @@ pub struct CheckResult {
 
 impl CheckResult {
     fn of(state: &RunState) -> Option<Self> {
-        let (_, closed) = state.closed().filter(|_| state.header().mode == RunMode::Check)?;
+        if state.header().mode != RunMode::Check {
+            return None;
+        }
+        let (_, closed) = state.closed()?;
         let failed = matches!(closed.verdict, Verdict::Failed | Verdict::Unreachable | Verdict::Bug);
         if state.ready().is_none() && !failed {
             return None;
@@ -332,7 +335,10 @@ impl ListedRun {
 
     /// The answer of a complete check of all hosts, to compare it with others: readiness and symptom.
     pub fn answer(&self) -> Option<String> {
-        let check = self.check.as_ref().filter(|_| !self.partial)?;
+        if self.partial {
+            return None;
+        }
+        let check = self.check.as_ref()?;
         Some(format!("{} {}", check.blocked.is_none(), check.symptom.map_or("", Symptom::word)))
     }
 

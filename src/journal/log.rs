@@ -249,7 +249,7 @@ impl RunLog {
     /// The verdict of another run of this journal, if it has ended.
     pub async fn end_of(&self, other: &RunId) -> Result<Option<Verdict>, JournalError> {
         let history = RunHistory::of(other, &self.0.store.rows(other, 1).await?);
-        let state = history.state.filter(|_| history.damage.is_none());
+        let state = if history.damage.is_none() { history.state } else { None };
         Ok(state.and_then(|state| Some(state.closed()?.1.verdict)))
     }
 

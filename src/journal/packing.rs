@@ -85,7 +85,10 @@ impl Packing {
     }
 
     async fn packed(&self, run: &RunId, name: &str) -> Result<Option<Vec<u8>>, JournalError> {
-        let Some(upkeep) = self.store.upkeep().filter(|_| PACKED.contains(&name)) else { return Ok(None) };
+        if !PACKED.contains(&name) {
+            return Ok(None);
+        }
+        let Some(upkeep) = self.store.upkeep() else { return Ok(None) };
         let Some(packed) = upkeep.packed(run, 0).await? else { return Ok(None) };
         Ok(blocking(move || Ok(packed.open())).await?.and_then(|mut contents| contents.files.remove(name)))
     }

@@ -88,7 +88,7 @@ fn listen(connection: &Connection, run: &str, heard: &UnboundedSender<RunRequest
         let version = connection.pragma_query_value(None, "data_version", |row| row.get::<_, i64>(0)).ok();
         if version.is_none() || version != seen {
             let requests = pending(connection, run, last);
-            seen = version.filter(|_| requests.is_ok());
+            seen = if requests.is_ok() { version } else { None };
             for request in requests.unwrap_or_default() {
                 last = request.id;
                 if heard.send(request).is_err() {

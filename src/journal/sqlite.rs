@@ -407,7 +407,7 @@ fn write_all(mut connection: Connection, path: &Path, batches: &Receiver<RowBatc
             let _ = change(&mut connection, false, |all| index_table::save(all, ended));
         }
         for (n, batch) in together.into_iter().enumerate() {
-            let broken = poison.clone().filter(|_| n >= written);
+            let broken = if n >= written { poison.clone() } else { None };
             (batch.done)(broken.map_or(Ok(()), Err));
         }
     }

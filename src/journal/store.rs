@@ -101,7 +101,7 @@ pub trait Store: Send + Sync {
         Box::pin(async move {
             // in this order, since rows may move into the pack in between
             let loose = loose.await?;
-            let packed = packed.filter(|_| loose.first().is_none_or(|row| row.head.seq > from));
+            let packed = if loose.first().is_none_or(|row| row.head.seq > from) { packed } else { None };
             let Some(packed) = packed else { return Ok(loose) };
             let Some(packed) = packed.await? else { return Ok(loose) };
             let mut rows = blocking(move || Ok(unpack(&run, &packed, loose))).await?;

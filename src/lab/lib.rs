@@ -137,7 +137,10 @@ impl Lab {
     }
 
     fn nsenter(&self, which: &[&str]) -> Vec<String> {
-        let Some(outer) = self.record.outer(&self.dir).filter(|_| self.record.mode != Isolation::Loopback) else {
+        if self.record.mode == Isolation::Loopback {
+            return Vec::new();
+        }
+        let Some(outer) = self.record.outer(&self.dir) else {
             return Vec::new();
         };
         let mut words = vec!["nsenter".to_owned(), format!("--target={outer}")];

@@ -54,27 +54,33 @@ impl Names {
     /// Whether a path of a text leads somewhere; reports it if not.
     pub(super) fn has(&self, text: &dyn AnyText, read: &Reference, sources: &Sources, diags: &Diagnostics) -> bool {
         let mut known = &self.0;
-        for (depth, name) in read.path.iter().enumerate().filter(|_| read.base == RefBase::Root) {
-            let is_variable = depth == 1 && read.path[0] == ENV;
-            let at = || locate(text, read.range.clone(), sources);
-            match known.get(name) {
-                Some(Value::Map(inner)) => known = inner,
-                None if depth > 0 && read.allows_null => break,
-                None if is_variable => {
-                    diags
-                        .error("unknown-name", at(), format!("the environment has no variable {name}"))
-                        .help(format!("set it, or give it a default: `env.{name} ?? \"…\"`"));
-                    return false;
+        if read.base == RefBase::Root {
+            for (depth, name) in read.path.iter().enumerate() {
+                let is_variable = depth == 1 && read.path[0] == ENV;
+                let at = || locate(text, read.range.clone(), sources);
+                match known.get(name) {
+                    Some(Value::Map(inner)) => known = inner,
+                    None if depth > 0 && read.allows_null => break,
+                    None if is_variable => {
+                        diags
+                            .error("unknown-name", at(), format!("the environment has no variable {name}"))
+                            .help(format!("set it, or give it a default: `env.{name} ?? \"…\"`"));
+                        return false;
+                    }
+                    None => {
+                        let all: Vec<&str> = known.keys().map(String::as_str).collect();
+                        let listed = || (!all.is_empty()).then(|| format!("available: {}", all.join(", ")));
+                        diags
+                            .error(
+                                "unknown-name",
+                                at(),
+                                format!("there is no `{}` here", read.path[..=depth].join(".")),
+                            )
+                            .maybe_help(suggest(name, all.iter().copied()).or_else(listed));
+                        return false;
+                    }
+                    Some(_) => break,
                 }
-                None => {
-                    let all: Vec<&str> = known.keys().map(String::as_str).collect();
-                    let listed = || (!all.is_empty()).then(|| format!("available: {}", all.join(", ")));
-                    diags
-                        .error("unknown-name", at(), format!("there is no `{}` here", read.path[..=depth].join(".")))
-                        .maybe_help(suggest(name, all.iter().copied()).or_else(listed));
-                    return false;
-                }
-                Some(_) => break,
             }
         }
         true

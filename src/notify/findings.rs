@@ -187,7 +187,8 @@ impl RunbookCheck<'_> {
         let is_for_another = state
             .diagnosis()
             .is_some_and(|found| found.state == Health::Outage && found.command.is_some() && !found.proposed);
-        let first = blocked.first().filter(|_| dead.is_empty() && !is_for_another).map(|first| first.cause.clone());
+        let first =
+            if dead.is_empty() && !is_for_another { blocked.first().map(|first| first.cause.clone()) } else { None };
         found.extend(blocked.into_iter().map(|one| Finding { leads: Some(&one.cause) == first.as_ref(), ..one }));
         if state.symptom() == Some(Symptom::Present) {
             let ready = if found.is_empty() { "is ready to run" } else { "is not ready" };

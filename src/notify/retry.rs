@@ -76,7 +76,8 @@ where
                 Some(pause).filter(|pause| *pause <= MAX_WAIT && waits <= MAX_WAITS)
             }
             DeliveryFailure::Unavailable(_) | DeliveryFailure::ServerError(_) | DeliveryFailure::Deferred { .. } => {
-                pauses.next().filter(|_| began.elapsed() < PATIENCE)
+                let found = pauses.next();
+                if began.elapsed() < PATIENCE { found } else { None }
             }
             DeliveryFailure::Channel(_) | DeliveryFailure::Message(_) | DeliveryFailure::Undeliverable(_) => None,
         };

@@ -83,7 +83,7 @@ impl ServedInventory {
     /// The survey that a check of a recovery went without, as with `--limit`. It must judge the check's symptom.
     fn skipped_survey(&self, check: &RunbookCheck<'_>) -> Option<&String> {
         let has_none = check.result.as_ref().is_ok_and(|state| state.header().diagnosis.is_none());
-        self.recoveries.get(check.runbook).filter(|_| has_none)
+        if has_none { self.recoveries.get(check.runbook) } else { None }
     }
 
     /// The surveys that the server must run, since these checks have news that its readings lack.
@@ -102,7 +102,10 @@ impl ServedInventory {
 /// The survey whose reading a check has stored, and the state that it found.
 fn stored(check: &RunbookCheck<'_>) -> Option<(String, Health)> {
     let header = check.result.as_ref().ok()?.header();
-    let found = header.diagnosis.as_ref().filter(|_| header.origin.iter().all(|origin| origin.params.is_empty()))?;
+    let found = header.diagnosis.as_ref()?;
+    if !header.origin.iter().all(|origin| origin.params.is_empty()) {
+        return None;
+    }
     Some((found.survey.clone(), found.state))
 }
 
@@ -116,7 +119,9 @@ pub(super) fn findings(
     let ServedInventory { mut sources, mut surveys, muted, .. } = served.cloned().unwrap_or_default();
     sources.push(round.inventory.clone());
     // a server may not know of the first reading of its own check yet
-    surveys.extend(read.iter().filter(|_| round.server.is_some()).map(|(survey, _)| survey.clone()));
+    if round.server.is_some() {
+        surveys.extend(read.iter().map(|(survey, _)| survey.clone()));
+    }
     for reading in surveys.iter().filter_map(|survey| SurveyReading::newest(readings, survey, &sources)) {
         let survey = &reading.found.survey;
         let worst =

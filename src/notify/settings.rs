@@ -88,7 +88,7 @@ impl NotifySettings {
             let diags = Diagnostics::new();
             let channel = text::decode::<Channel>(tree, &diags);
             channel.as_ref().inspect(|channel| channel.validate(name, tree.span, &diags));
-            let channel = channel.filter(|_| !diags.has_errors() && !usable.contains_key(&name.value));
+            let channel = if !diags.has_errors() && !usable.contains_key(&name.value) { channel } else { None };
             channel.iter().flat_map(|channel| &channel.mail).for_each(|mail| mail.validate_recipients(&diags));
             if channel.is_none() || diags.has_errors() {
                 invalid.push(name.value.clone());
@@ -174,7 +174,9 @@ impl Channel {
         {
             diags.error("wrong-value", names.span, "expected at least one name").help("for all, remove the key");
         }
-        if let Some(ca) = ca.as_ref().filter(|_| self.is_unencrypted()) {
+        if let Some(ca) = ca.as_ref()
+            && self.is_unencrypted()
+        {
             diags.warning("setting-ignored", ca.span, format!("`ca` has no effect: `{name}` does not use TLS"));
         }
     }

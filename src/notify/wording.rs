@@ -121,7 +121,10 @@ fn diagnoses(alert: &Alert, round: &CheckRound<'_>) -> Vec<DiagnosedState> {
 
 /// A server has a name for the inventory, so its subject names the place and the outage.
 fn outage_subject(alert: &Alert, round: &CheckRound<'_>) -> Option<String> {
-    let server = round.server.filter(|_| matches!(alert.topic, Topic::Outage | Topic::Unreachable))?;
+    if !matches!(alert.topic, Topic::Outage | Topic::Unreachable) {
+        return None;
+    }
+    let server = round.server?;
     let found = diagnoses(alert, round).into_iter().find(|found| found.state == Health::Outage)?;
     Some(format!("Outage on {}: {}", server.inventory, found.brief().summary))
 }

@@ -25,12 +25,12 @@ impl AtGate<'_> {
 
     /// The items under approval, if the step is a loop that contains the gate.
     pub(super) fn items_of(&self, step: &Step) -> Option<&CurrentItems> {
-        self.items.filter(|_| step.flow.has_items() && self.is_in(step))
+        if step.flow.has_items() && self.is_in(step) { self.items } else { None }
     }
 
     /// The hosts under approval, if the step is a rolling group that contains the gate.
     pub(super) fn batch_of(&self, step: &Step) -> Option<&[String]> {
-        self.batch.filter(|_| step.flow.rolling.is_some() && self.is_in(step))
+        if step.flow.rolling.is_some() && self.is_in(step) { self.batch } else { None }
     }
 
     /// The note that only one pass of a loop is shown.

@@ -82,9 +82,9 @@ impl Walk<'_> {
             }
             match &step.body {
                 StepBody::Group(members) => {
-                    self.late.extend(
-                        step.hosts.clone().filter(|_| step.is_late()).map(|on| (format!("{}/", step.path), on)),
-                    );
+                    if step.is_late() {
+                        self.late.extend(step.hosts.clone().map(|on| (format!("{}/", step.path), on)));
+                    }
                     self.steps(members, targets);
                 }
                 StepBody::Use(uses) => {
@@ -112,7 +112,9 @@ impl Walk<'_> {
                 add(self.changed.entry(stage).or_default(), step, late.map_or(on, |(_, hosts)| hosts), targets);
             }
         }
-        if let Some(source) = step.source_host().filter(|_| !idle) {
+        if let Some(source) = step.source_host()
+            && !idle
+        {
             match targets.hosts(source) {
                 Some(hosts) => self.blast.looks_at.hosts.extend(hosts),
                 None => drop(self.blast.looks_at.later.insert(targets.later(source))),
@@ -122,7 +124,7 @@ impl Walk<'_> {
             self.blast.for_good.push(step.path.clone());
             self.blast.for_good_words.extend((!idle).then(|| step.title.as_ref().unwrap_or(&step.path).clone()));
         }
-        add_point(&mut self.blast.no_return_words, no_return_words(step, stage).filter(|_| !idle));
+        add_point(&mut self.blast.no_return_words, if idle { None } else { no_return_words(step, stage) });
         let told =
             |guard: &Guard| guard.message.as_ref().map_or_else(|| guard.sentence(), |text| text.source().value.clone());
         let guards = step.no_return.iter().map(|guard| (step.path.clone(), told(guard)));

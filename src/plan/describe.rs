@@ -69,7 +69,7 @@ pub fn describe<'a>(book: &'a Runbook, files: &ScriptFiles, targets: &mut dyn Ta
 }
 
 fn is_required(param: &Param) -> bool {
-    let hosts = default_hosts(param).filter(|_| param.limits.kind.is_target());
+    let hosts = if param.limits.kind.is_target() { default_hosts(param) } else { None };
     param.default.is_none() && hosts.is_none() && !param.limits.optional
 }
 
@@ -84,7 +84,7 @@ fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
     };
     let of = param.of.as_ref().map(|of| format!(" of {}", of.words())).unwrap_or_default();
     let bound = |word: &str, bound: Option<f64>| bound.map(|n| format!(", {word} {n}")).unwrap_or_default();
-    let default = match (&param.default, default_hosts(param).filter(|_| limits.kind.is_target())) {
+    let default = match (&param.default, if limits.kind.is_target() { default_hosts(param) } else { None }) {
         (Some(_), Some(hosts)) => format!("default {}", targets.whom(&hosts)),
         (Some(tree), None) => format!("default `{}`", as_typed(&Value::as_written(tree))),
         (None, _) if is_required(param) => "required".to_owned(),

@@ -183,7 +183,7 @@ fn of_the_login(plan: &Plan, all: &[StepNeed]) -> Vec<StepNeed> {
     let has_secrets = secrets.into_iter().any(|value| matches!(value, Value::Secret(_)));
     let of_host = |need: &StepNeed| {
         let address = plan.inventory.host(&need.on).and_then(|host| host.address.parse().ok()).map(NeedKind::Address);
-        let recorded = need.user.clone().filter(|_| has_secrets).map(NeedKind::Unrecorded);
+        let recorded = if has_secrets { need.user.clone().map(NeedKind::Unrecorded) } else { None };
         let found: Vec<NeedKind> = address.into_iter().chain(recorded).collect();
         found.into_iter().map(|what| StepNeed { user: None, what, ..need.clone() }).collect::<Vec<_>>()
     };
@@ -346,7 +346,8 @@ impl<'a> Walk<'a, '_> {
             // its user may be known even if its items are not
             Err(_) => return self.at(step, &about, &Around { certain: false, ..around.clone() }),
         };
-        let target = step.hosts.as_ref().and_then(Selector::single_name).filter(|_| step.flow.run_on.is_none());
+        let target =
+            if step.flow.run_on.is_none() { step.hosts.as_ref().and_then(Selector::single_name) } else { None };
         let choice = target.and_then(|name| self.guessed.get(&self.scope.qualified(name))?.clone());
         let first = self.all.len();
         let around_it = self.scope.items().cloned();
@@ -356,9 +357,12 @@ impl<'a> Walk<'a, '_> {
         }
         self.scope.each(around_it);
         self.log(step, &about, around);
-        for one in self.all[first..].iter_mut().filter(|_| guessed) {
-            one.if_picked = choice.clone().filter(|_| one.certain && about.contains(&one.placement.subject));
-            one.certain = false;
+        if guessed {
+            for one in self.all[first..].iter_mut() {
+                one.if_picked =
+                    if one.certain && about.contains(&one.placement.subject) { choice.clone() } else { None };
+                one.certain = false;
+            }
         }
     }
 
@@ -375,7 +379,7 @@ impl<'a> Walk<'a, '_> {
             for on in elsewhere.as_deref().unwrap_or(std::slice::from_ref(host)) {
                 let placement = Placement { subject: host.clone(), executor: on.clone() };
                 self.all.extend(self.readers(step, &placement, &here));
-                let after = placed_after(step, &placement, self.scope).filter(|_| self.renders);
+                let after = if self.renders { placed_after(step, &placement, self.scope) } else { None };
                 let own = placed(step, placement, self.scope, self.renders);
                 self.all.extend(std::iter::once(own).chain(after).map(|one| one.within(&here)));
             }
@@ -413,7 +417,8 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
     let mut one = PlacedStep::new(step, placement, scope);
     let action: Option<&dyn Action> = if let StepBody::Action(action) = &step.body { Some(&**action) } else { None };
     one.reads = !step.changes_hosts();
-    let render = |holes| action.filter(|_| renders).map(|action| prepare(action, step, &one.placement, scope, holes));
+    let render =
+        |holes| if renders { action.map(|action| prepare(action, step, &one.placement, scope, holes)) } else { None };
     let too_large = |why: String| Reason::new(ReasonCode::Unsendable, why);
     let (ready, unsendable) = match render(PlaceholderPolicy::No) {
         Some(Ok(ready)) => {
@@ -492,7 +497,10 @@ fn own_probe(guard: &Guard) -> Option<(&Probe, &[Expr])> {
 
 /// The programs without which a probe fails. One that may fail needs only the interpreter of its script.
 fn of_probe((probe, readers): (&Probe, &[Expr]), scope: &RunScope) -> Vec<String> {
-    let Some(invoked) = probe.invoked().filter(|_| probe.from.is_none() && !probe.optional) else { return Vec::new() };
+    if probe.from.is_some() || probe.optional {
+        return Vec::new();
+    }
+    let Some(invoked) = probe.invoked() else { return Vec::new() };
     match invoked.program {
         _ if probe.must_succeed(readers) => invoked.programs(|name| scope.file(name)).certain,
         InvokedProgram::Script(source) if invoked.shell.is_none() => {

@@ -158,7 +158,7 @@ impl RunScope {
             return Some(true);
         }
         if let Some((step, uses, _)) = self.plan().runbook.parts().find(|(step, ..)| step.path == self.part) {
-            let given = uses.hosts.and(step.hosts.as_ref()).filter(|_| name == HOSTS);
+            let given = if name == HOSTS { uses.hosts.and(step.hosts.as_ref()) } else { None };
             if let Some(selector) = given.or_else(|| uses.params.get(name)?.hosts.as_ref()) {
                 return through(&self.around(&step.path), selector);
             }

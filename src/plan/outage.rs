@@ -199,12 +199,14 @@ impl<'a> Walk<'a, '_> {
             if step.hosts.is_some() { hosts.into_iter().map(Some).collect() } else { vec![None] };
         places.retain(|place| {
             let undecided = self.undecided(&step.when, place.as_deref());
-            here.out.extend(place.clone().filter(|_| undecided.is_none()));
+            if undecided.is_none() {
+                here.out.extend(place.clone());
+            }
             let new = undecided.iter().flatten().filter(|one| !here.conditions.contains(one));
             here.conditions.extend(new.map(|one| (*one).clone()).collect::<Vec<_>>());
             undecided.is_some()
         });
-        let inside = || self.steady.nobody_inside(step).filter(|_| !places.is_empty());
+        let inside = || if places.is_empty() { None } else { self.steady.nobody_inside(step) };
         if let Some(why) = self.steady.unasked(step).or_else(inside) {
             let one = PlacedStep::new(step, Placement::at(HostName::CONTROLLER), &self.today);
             self.all.push(PlacedStep { unsendable: Some(Reason::new(ReasonCode::GuardUnknown, why)), ..one });
@@ -294,30 +296,32 @@ impl<'a> Walk<'a, '_> {
             step.flow.run_on.as_ref().map(|on| self.names.resolve(on).iter().map(ToString::to_string).collect());
         let only_if: Vec<String> = around.conditions.iter().map(Expr::words).chain(around.chosen.clone()).collect();
         let mut all = Vec::new();
-        for host in hosts.iter().filter(|_| step.touches_hosts()) {
-            for on in elsewhere.as_deref().unwrap_or(std::slice::from_ref(host)) {
-                let placement = Placement { subject: host.clone(), executor: on.clone() };
-                if step.members().is_empty() {
-                    let one = self.one(step, &placement, around);
-                    let part = |role, needs: &Vec<_>| PlacedStep {
-                        role,
-                        needs: needs.clone(),
-                        ..PlacedStep::new(step, placement.clone(), &self.today)
-                    };
-                    all.extend([
-                        part(NeedRole::MainPath, &one.usually_needs),
-                        part(NeedRole::Branch, &one.may_need.0),
-                        one,
-                    ]);
+        if step.touches_hosts() {
+            for host in hosts.iter() {
+                for on in elsewhere.as_deref().unwrap_or(std::slice::from_ref(host)) {
+                    let placement = Placement { subject: host.clone(), executor: on.clone() };
+                    if step.members().is_empty() {
+                        let one = self.one(step, &placement, around);
+                        let part = |role, needs: &Vec<_>| PlacedStep {
+                            role,
+                            needs: needs.clone(),
+                            ..PlacedStep::new(step, placement.clone(), &self.today)
+                        };
+                        all.extend([
+                            part(NeedRole::MainPath, &one.usually_needs),
+                            part(NeedRole::Branch, &one.may_need.0),
+                            one,
+                        ]);
+                    }
+                    all.extend(placed_after(step, &placement, &self.today));
+                    all.extend(self.services(step, &placement));
+                    let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
+                    all.extend(entries.map(|entry| PlacedStep {
+                        role: NeedRole::Undo,
+                        reads: true,
+                        ..self.one(entry, &placement, around)
+                    }));
                 }
-                all.extend(placed_after(step, &placement, &self.today));
-                all.extend(self.services(step, &placement));
-                let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
-                all.extend(entries.map(|entry| PlacedStep {
-                    role: NeedRole::Undo,
-                    reads: true,
-                    ..self.one(entry, &placement, around)
-                }));
             }
         }
         let logs = step.watch.iter().flat_map(|watch| &watch.hosts).map(|hosts| self.names.resolve(hosts));
@@ -357,7 +361,7 @@ impl<'a> Walk<'a, '_> {
         if one.action.is_none() && !is_decided {
             one.action = prepare(&**action, step, placement, &self.today, PlaceholderPolicy::Contents).ok();
         }
-        PlacedStep { varies: steady.is_none(), unsendable: one.unsendable.filter(|_| steady.is_some()), ..one }
+        PlacedStep { varies: steady.is_none(), unsendable: if steady.is_some() { one.unsendable } else { None }, ..one }
     }
 }
 

@@ -153,7 +153,9 @@ pub(super) fn resolve(
             }
         };
         if param.limits.kind.is_target() {
-            if let Some(group) = missing_group(name, runbook, inventory).filter(|_| !values.contains_key(name)) {
+            if let Some(group) = missing_group(name, runbook, inventory)
+                && !values.contains_key(name)
+            {
                 let message = format!("the inventory has no group `{group}`");
                 diags.error("unknown-hosts", tree.span, message).help(format!(
                     "name the hosts with `-p {name}=GROUP` or `-p {name}=HOST,HOST`; `refloat diagnose` finds them"

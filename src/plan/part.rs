@@ -253,7 +253,7 @@ impl RunScope {
                 let failed = |why| PartError::HostOutput { name: name.clone(), host: host.clone(), why };
                 put(host, of(Some(host)).map_err(failed)?);
             }
-            match (about, of(about.first().filter(|_| about.len() == 1).map(String::as_str))) {
+            match (about, of(if about.len() == 1 { about.first().map(String::as_str) } else { None })) {
                 (_, Ok(value)) => put("", value),
                 ([], Err(why)) => return Err(PartError::Output { name: name.clone(), why }),
                 // the output exists only per host

@@ -231,23 +231,25 @@ fn one(
         let what = "skipped: its group leaves out all of its hosts".to_owned();
         rows.push(left_out(None, what));
     }
-    for items in own.as_deref().unwrap_or(around.each).iter().filter(|_| !nobody) {
-        if matches!(step.body, StepBody::Group(_)) {
-            match skipped(step, None, scope) {
-                Some(skipped) => rows.push(skipped),
-                None => rows.extend(hosts.iter().filter_map(|host| skipped(step, Some(host), scope))),
+    if !nobody {
+        for items in own.as_deref().unwrap_or(around.each).iter() {
+            if matches!(step.body, StepBody::Group(_)) {
+                match skipped(step, None, scope) {
+                    Some(skipped) => rows.push(skipped),
+                    None => rows.extend(hosts.iter().filter_map(|host| skipped(step, Some(host), scope))),
+                }
+                break;
             }
-            break;
+            scope.each(items.clone());
+            let about = |host: &&String| {
+                items.as_ref().is_none_or(|items| items.round_of.is_some() || items.of.contains_key(*host))
+            };
+            if hosts.is_empty() || matches!(step.body, StepBody::Use(_)) {
+                rows.push(row(step, None, around, scope));
+                continue;
+            }
+            rows.extend(hosts.iter().filter(about).map(|host| row(step, Some(host), around, scope)));
         }
-        scope.each(items.clone());
-        let about = |host: &&String| {
-            items.as_ref().is_none_or(|items| items.round_of.is_some() || items.of.contains_key(*host))
-        };
-        if hosts.is_empty() || matches!(step.body, StepBody::Use(_)) {
-            rows.push(row(step, None, around, scope));
-            continue;
-        }
-        rows.extend(hosts.iter().filter(about).map(|host| row(step, Some(host), around, scope)));
     }
     if !rows.is_empty() {
         rows.extend(unwatchable(step, &hosts, scope));

@@ -42,7 +42,7 @@ pub(super) fn cwd(step: &Step, placement: &Placement, scope: &RunScope) -> Optio
 /// The project's folder, for a step on the controller. A user other than the login and root may be unable to enter it.
 pub(super) fn project_folder(placement: &Placement, user: Option<&str>, scope: &RunScope) -> Option<String> {
     let is_ours = placement.executor == HostName::CONTROLLER && user.is_none_or(|user| user == "root");
-    scope.run().folder.clone().filter(|_| is_ours)
+    if is_ours { scope.run().folder.clone() } else { None }
 }
 
 /// Resolves a relative path against `folder`, if given.
@@ -192,7 +192,13 @@ fn start_follows(action: &dyn Action, step: &Step, host: &str, scope: &RunScope)
     };
     let later = scope.book().own_steps().into_iter().skip_while(|other| other.path != step.path).skip(1);
     service.is_started_by(later.filter_map(|other| match &other.body {
-        StepBody::Action(action) => action.as_service().filter(|_| may_run_here(other)),
+        StepBody::Action(action) => {
+            if may_run_here(other) {
+                action.as_service()
+            } else {
+                None
+            }
+        }
         _ => None,
     }))
 }
@@ -239,7 +245,7 @@ pub(super) fn for_review(action: &dyn Action, step: &Step, host: Option<&str>, s
 /// The folder and the input of a command.
 fn context(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> String {
     let Some(invoked) = action.invoked() else { return String::new() };
-    let sketch = SketchScope { scope: scope.filter(|_| !step.sensitive), item: None };
+    let sketch = SketchScope { scope: if step.sensitive { None } else { scope }, item: None };
     let all = [("in", step.surroundings.cwd.as_ref()), ("input:", invoked.stdin)];
     let labelled = |label: &str, text: &str| match text.lines().count() {
         0 | 1 => format!(" ({label} {text})"),

@@ -137,7 +137,9 @@ pub fn keeps_param(plan: &Plan, name: &str, text: &str) -> bool {
     if let Some((_, var)) = name.split_once('/') {
         return plan.runbook.var_is_secret(var) == Some(true);
     }
-    if let Some(hosts) = plan.targets.get(name).filter(|_| plan.runbook.params.contains_key(name)) {
+    if let Some(hosts) = plan.targets.get(name)
+        && plan.runbook.params.contains_key(name)
+    {
         if listed(text).trim().is_empty() {
             return hosts.is_empty();
         }

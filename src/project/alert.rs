@@ -40,7 +40,8 @@ pub fn plan_for_alert(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Result<FilledPlan, UnfilledReason> {
-    let book = runbook(inputs.runbook, None, sources, diags).filter(|_| !diags.has_errors());
+    let book = runbook(inputs.runbook, None, sources, diags);
+    let book = if diags.has_errors() { None } else { book };
     let book = book.ok_or(UnfilledReason::Invalid)?.runbook;
     let rule = book.alert.as_ref().ok_or(UnfilledReason::Invalid)?;
     if let Some(why) = unmet(&book, inventory, &[]) {
@@ -59,7 +60,8 @@ pub fn plan_for_alert(
         }
         let params: Vec<_> = params.clone().into_iter().collect();
         let inputs = PlanInputs { params: &params, dry: true, ..inputs };
-        plan_loaded(loaded, inventory.clone(), inputs, sources, diags).filter(|_| !diags.has_errors())
+        let found = plan_loaded(loaded, inventory.clone(), inputs, sources, diags);
+        if diags.has_errors() { None } else { found }
     };
     // no label is read as a selector: a host is first chosen among those that its param may have
     let is_host = |name: &String| rule.params[name].limits.kind.is_target();

@@ -217,7 +217,7 @@ pub fn flat(file: &Path) -> Option<PathBuf> {
 /// The file that a runbook or part sends: beside it, in its area, or in the folder `scripts` there.
 pub(super) fn find_sent(from: &Path, name: &str) -> Option<PathBuf> {
     let folder = from.parent()?;
-    let area = folder.parent().filter(|_| folder.ends_with(PARTS)).unwrap_or(folder);
+    let area = if folder.ends_with(PARTS) { folder.parent().unwrap_or(folder) } else { folder };
     [folder.join(name), area.join(name), area.join(SCRIPTS).join(name)].into_iter().find(|file| text::is_file(file))
 }
 
@@ -303,7 +303,8 @@ pub fn find_kit(from: &Path, name: &str) -> Option<PathBuf> {
     if !name.contains(['/', '.']) {
         return nearest(from, |folder| kit_folders(folder).map(|kits| kits.join(name).join(KIT)).to_vec());
     }
-    let path = from.parent().filter(|_| !built_in::is_below(from)).unwrap_or(Path::new("")).join(name);
+    let path = if built_in::is_below(from) { None } else { from.parent() };
+    let path = path.unwrap_or(Path::new("")).join(name);
     [path.join(KIT), path].into_iter().find(|file| file.is_file())
 }
 
@@ -335,7 +336,7 @@ fn nearest(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>) -> Option<Path
 pub(super) fn equally_near(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>) -> Vec<PathBuf> {
     let is_built_in = built_in::is_below(from);
     let absolute = std::path::absolute(from).unwrap_or_default();
-    let start = absolute.parent().filter(|_| !is_built_in).unwrap_or(Path::new(""));
+    let start = if is_built_in { Path::new("") } else { absolute.parent().unwrap_or(Path::new("")) };
     let first = |folder: &Path| files_in(folder).into_iter().find(|file| text::is_file(file));
     // a library may lie outside of the project
     let project = || (is_built_in || !libraries().is_empty()).then(root).and_then(|root| first(&root));

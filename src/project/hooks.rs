@@ -48,7 +48,7 @@ impl Hooks {
             return None;
         }
         let (source, syntax) = (sources.add(file.display().to_string(), content.as_str()), Diagnostics::new());
-        let tree = text::parse(source, &content, &syntax).filter(|_| !syntax.has_errors());
+        let tree = if syntax.has_errors() { None } else { text::parse(source, &content, &syntax) };
         let Some(tree) = tree else {
             if content.lines().any(|line| line.trim_start_matches([' ', '"', '\'', '{']).starts_with(KEY)) {
                 unknown("it is not valid YAML");
@@ -177,7 +177,9 @@ impl Used<'_> {
         let uses = map(vec![("runbook", word(&self.name.value)), ("params", Tree::new(params, span))]);
         let id = word(&self.moment.path(name));
         let mut entries = vec![("id", id), ("title", word(&self.name.value)), ("stage", word(&stage)), ("use", uses)];
-        entries.extend(hosts.filter(|_| self.declares(HOSTS)).map(|hosts| ("hosts", hosts.clone())));
+        if self.declares(HOSTS) {
+            entries.extend(hosts.map(|hosts| ("hosts", hosts.clone())));
+        }
         map(entries)
     }
 }
@@ -227,7 +229,9 @@ fn check_inputs(hook: &Hook, all: &[Used<'_>], diags: &Diagnostics) {
                 .maybe_help(suggest(&name.value, declared.iter().copied()));
         }
     }
-    if let Some(hosts) = hook.hosts.as_ref().filter(|_| !declared.contains(HOSTS)) {
+    if let Some(hosts) = hook.hosts.as_ref()
+        && !declared.contains(HOSTS)
+    {
         let message = "no runbook of this hook has a param `hosts`";
         diags.error("no-target", hosts.span, message).help("declare it there, or remove `hosts` here");
     }
@@ -292,7 +296,10 @@ pub fn check_hooks(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
     }
     let is_sound = !own.has_errors();
     own.into_sorted().into_iter().filter(|finding| finding.span.is_some()).for_each(|finding| diags.push(finding));
-    let Some(hooks) = hooks.filter(|_| is_sound && is_ours) else { return };
+    if !is_sound || !is_ours {
+        return;
+    }
+    let Some(hooks) = hooks else { return };
     let is_around = |name: &str| hooks.all.values().any(|hook| hooks.is_around(hook, &[name]));
     let mut told = IndexSet::new();
     for (_, recovery) in known_runbooks().into_iter().filter(|(name, _)| is_around(name)) {

@@ -214,7 +214,10 @@ fn is_inside(name: &str) -> bool {
 
 /// Reads a file that is sent unchanged, by its path relative to the runbook. `validate` reports a missing one.
 fn beside(runbook: &Path, name: &Sp<String>, diags: &Diagnostics) -> Option<(PathBuf, Arc<[u8]>)> {
-    let file = find_sent(runbook, &name.value).filter(|_| is_inside(&name.value))?;
+    if !is_inside(&name.value) {
+        return None;
+    }
+    let file = find_sent(runbook, &name.value)?;
     let why = match built_in::get(&file).map_or_else(|| std::fs::read(&file), |content| Ok(content.to_vec())) {
         // it is sent as the standard input of one request
         Ok(content) if content.len() <= MAX_STDIN => return Some((file, content.into())),

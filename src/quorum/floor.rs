@@ -15,7 +15,10 @@ const SKIPPED_TERMS: u64 = 1000;
 
 /// The copy that is left of a damaged one without its log.
 fn without_log(copy: &ServerReading) -> Option<ServerReading> {
-    let floor = copy.log.floor.as_ref().filter(|_| copy.kind() == LogKind::Damaged)?;
+    if copy.kind() != LogKind::Damaged {
+        return None;
+    }
+    let floor = copy.log.floor.as_ref()?;
     let log = LogReading {
         term: Some(floor.term),
         index: Some(floor.index),

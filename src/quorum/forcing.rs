@@ -34,7 +34,9 @@ impl<'a> View<'a> {
         way.loses = names(&self.those(|server| way.loses.contains(&server.name) || was_wiped(server)));
         let gone = self.gone().into_iter().filter(|member| member.voter).map(|member| member.address);
         way.warning = warning(&way.loses.iter().cloned().chain(gone).collect::<Vec<_>>());
-        if let Some(survivor) = self.best.filter(|_| self.is_rewound) {
+        if let Some(survivor) = self.best
+            && self.is_rewound
+        {
             way = self.giving_up_log(survivor, way);
         }
         if way.refused.is_some() {

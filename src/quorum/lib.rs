@@ -36,7 +36,7 @@ pub fn advise(cluster: &ClusterReading) -> Advice {
     let view = View::new(cluster);
     let mut ways = view.mild_ways();
     let mut force = view.force(&ways);
-    let rewound = view.rewound().filter(|_| force.way.refused != Some(QuorumRefusal::Milder));
+    let rewound = if force.way.refused == Some(QuorumRefusal::Milder) { None } else { view.rewound() };
     let rewound = rewound.as_ref().and_then(|(cluster, survivor)| {
         Some(View { is_rewound: true, ..View::new(cluster) })
             .filter(|view| view.best.is_some_and(|best| best.name == *survivor))

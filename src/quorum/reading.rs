@@ -317,7 +317,8 @@ impl ServerReading {
 
     pub(super) fn position(&self) -> Option<RaftPosition> {
         let is_told = self.state != ProcessState::Silent && self.log.state != Some(LogKind::Unknown);
-        Some(RaftPosition { term: self.log.term?, index: self.log.index? }).filter(|_| is_told)
+        let found = Some(RaftPosition { term: self.log.term?, index: self.log.index? });
+        if is_told { found } else { None }
     }
 
     pub(super) fn is_reachable(&self) -> bool {

@@ -251,7 +251,10 @@ impl<'a> View<'a> {
 
     /// Whether it names a leader that runs and does not answer. That one may lead a second cluster.
     fn names_hung_leader(&self, server: &ServerReading) -> bool {
-        let Some(leader) = server.leader.as_deref().filter(|_| server.state == ProcessState::Running) else {
+        if server.state != ProcessState::Running {
+            return false;
+        }
+        let Some(leader) = server.leader.as_deref() else {
             return false;
         };
         self.servers.iter().any(|host| host.state == ProcessState::Hung && (host.is_at(leader) || host.has_id(leader)))

@@ -65,7 +65,10 @@ impl<'a> View<'a> {
     /// The leader that a server follows: the name of its host, or else its address. A leader that can be asked must say so
     /// itself, a hung one must serve, and another must not be known to be down.
     pub fn followed(&self, server: &'a ServerReading) -> Option<&'a str> {
-        let leader = server.leader.as_deref().filter(|_| server.state == ProcessState::Running)?;
+        if server.state != ProcessState::Running {
+            return None;
+        }
+        let leader = server.leader.as_deref()?;
         let is_it = |host: &ServerReading| host.is_at(leader) || host.has_id(leader);
         let host = self.servers.iter().copied().filter(|host| is_it(host)).max_by_key(|host| host.is_reachable());
         if let Some(host) = host.filter(|host| host.is_reachable()) {

@@ -112,7 +112,8 @@ impl<W: Write + Send> CheckReporter<W> {
         let mut groups: IndexMap<[String; 4], Vec<HostView>> = IndexMap::new();
         for (view, unit) in new.iter().map(|one| (foreseen(one), &one.unit)) {
             // hosts that are sent different texts are not grouped
-            let sends = view.sends.clone().filter(|_| self.detail.explain).unwrap_or_default();
+            let sends = if self.detail.explain { view.sends.clone() } else { None };
+            let sends = sends.unwrap_or_default();
             // an author's message is always shown in full
             let told =
                 state.step(&unit.step, UnitPhase::Apply).is_some_and(|step| matches!(&*step.action, "note" | "end"));

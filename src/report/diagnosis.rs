@@ -226,7 +226,9 @@ fn open_run(open: &OpenRun, look: TerminalStyle) -> Vec<String> {
         (true, Some(_)) => "Afterwards:".to_owned(),
     });
     let mut lines = labelled("Open run:", &look.paint(BOLD, "Open run:"), &text.join(" "), look);
-    lines.extend(command(&open.close, look).into_iter().filter(|_| open.stopped));
+    if open.stopped {
+        lines.extend(command(&open.close, look).into_iter());
+    }
     lines
 }
 

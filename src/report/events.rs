@@ -148,7 +148,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         }
         EventKind::GuardJudged { step, host, verdict, seen, values, message, .. } => {
             let seen = values.as_ref().unwrap_or(seen);
-            let message = message.as_ref().filter(|_| *verdict != GuardVerdict::Holds);
+            let message = if *verdict == GuardVerdict::Holds { None } else { message.as_ref() };
             let said = message.into_iter().chain([seen]).flat_map(|text| lines(text.as_str()));
             // older versions wrote `true` for a guard that holds
             let mut said = said.filter(|line| !["", "true"].contains(&line.trim()));

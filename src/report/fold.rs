@@ -36,7 +36,7 @@ pub(super) fn similar(texts: &[String], state: &RunState) -> Vec<String> {
     let mut groups: IndexMap<String, (&str, IndexSet<&str>)> = IndexMap::new();
     for text in texts {
         let host = text.split(separates).find(|word| state.hosts().contains_key(*word));
-        let host = host.filter(|_| !text.contains("refloat "));
+        let host = if text.contains("refloat ") { None } else { host };
         let pattern = host.map_or_else(|| text.clone(), |host| without_host(text, host));
         groups.entry(pattern).or_insert_with(|| (text, IndexSet::new())).1.extend(host);
     }

@@ -179,7 +179,7 @@ fn of_step(step: &StepState, state: &RunState, index: &Index<'_>, rows: &mut Vec
     let items: Vec<Option<u32>> = step.items.map_or_else(|| vec![None], |items| (0..items).map(Some).collect());
     let foreseen = |host: &str| index.foreseen.contains(&(&*step.step, step.phase, host));
     for host in hosts.iter().filter(|host| !foreseen(host) && !index.is_owed(&step.step, host)) {
-        let left = index.left.get(&(&*step.step, host.as_str())).filter(|_| step.phase == UnitPhase::Apply);
+        let left = if step.phase == UnitPhase::Apply { index.left.get(&(&*step.step, host.as_str())) } else { None };
         let (became, outcome, reason) = match (left, &step.stage) {
             (Some(left), _) => (HostState::Failed, "failed", Some(&left.reason.text)),
             (None, StepStage::Open | StepStage::Interrupted) => (HostState::NotStarted, "", None),

@@ -10,7 +10,8 @@ use refloat_view::{EventView, StatusMark};
 pub(super) fn past_views(events: &[Event], state: &RunState, wanted: impl Fn(&Event) -> bool) -> Vec<EventView> {
     // most runs leave nothing, and need no second fold
     let leaves = |event: &Event| matches!(event.kind, EventKind::HostLeft { .. } | EventKind::DutyOpened { .. });
-    let mut then = events.first().filter(|_| events.iter().any(leaves)).and_then(|first| RunState::open(first).ok());
+    let mut then =
+        if events.iter().any(leaves) { events.first().and_then(|first| RunState::open(first).ok()) } else { None };
     let mut views = Vec::new();
     for (index, event) in events.iter().enumerate() {
         then.take_if(|then| index > 0 && then.apply(event).is_err());
@@ -38,7 +39,10 @@ pub(super) fn with_leftovers(view: EventView, event: &Event, state: &RunState) -
     }
     let EventKind::StepClosed { step, phase: UnitPhase::Apply, .. } = &event.kind else { return view };
     let opening = state.step(step, UnitPhase::Apply).and_then(|step| step.openings.get(step.current));
-    let Some(opening) = opening.filter(|_| view.mark == StatusMark::Good) else { return view };
+    if view.mark != StatusMark::Good {
+        return view;
+    }
+    let Some(opening) = opening else { return view };
     let inside = format!("{step}/");
     let left = state.left().iter().filter(|left| left.step == *step || left.step.starts_with(&inside));
     let left: HashSet<&String> =

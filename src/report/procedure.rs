@@ -75,7 +75,7 @@ impl<'a> SectionWriter<'a> {
     fn of(procedure: &'a ProcedureView, script_lines: usize) -> Self {
         let on_hosts = all_changes(procedure).filter(|change| change.work.runs_on_hosts());
         let users: IndexSet<_> = on_hosts.map(|change| change.user.as_deref()).collect();
-        Self { usual_user: users.first().copied().flatten().filter(|_| users.len() == 1), script_lines }
+        Self { usual_user: if users.len() == 1 { users.first().copied().flatten() } else { None }, script_lines }
     }
 
     /// The legend, and a section for each stage or way.
@@ -135,7 +135,7 @@ impl<'a> SectionWriter<'a> {
     }
 
     fn change(&self, change: &ChangeView) -> Vec<StepLine> {
-        let user = change.user.as_ref().filter(|_| self.usual_user.is_none() && change.work.runs_on_hosts());
+        let user = if self.usual_user.is_none() && change.work.runs_on_hosts() { change.user.as_ref() } else { None };
         let how: Vec<String> = user.map(|user| format!("as {user}")).into_iter().chain(change.how.clone()).collect();
         let how = if how.is_empty() { String::new() } else { format!(" [{}]", how.join("; ")) };
         let (or, title) = (if change.is_alternative { "Or else: " } else { "" }, change.title.as_deref());

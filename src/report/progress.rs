@@ -46,13 +46,13 @@ pub fn progress(state: &RunState, activity: &RunActivity, now: Timestamp) -> Run
         stage: stage.map(str::to_owned),
         millis: millis(resumed.unwrap_or(state.opened()), now),
         // the rest of a run does not compare with whole runs
-        usual_millis: activity.usual_millis.filter(|_| resumed.is_none()),
-        drill_millis: activity.drill_millis.filter(|_| resumed.is_none()),
+        usual_millis: if resumed.is_none() { activity.usual_millis } else { None },
+        drill_millis: if resumed.is_none() { activity.drill_millis } else { None },
         cancelling: activity.cancelling,
         connections: connections(state, activity),
         done,
         running: open.iter().map(|step| running(step, state, activity, now)).collect(),
-        next: next.filter(|_| goes_on),
+        next: if goes_on { next } else { None },
     }
 }
 
@@ -132,7 +132,7 @@ fn doing<'a>(unit: &'a UnitState, activity: &'a RunActivity) -> Doing<'a> {
         let line = activity.progress.get(&unit.start.key).or_else(|| activity.last_lines.get(&unit.start.key));
         return (StatusMark::Start, "running".to_owned(), line.map(Redacted::as_str));
     };
-    let why = end.outcome.reason().filter(|_| !end.outcome.is_good());
+    let why = if end.outcome.is_good() { None } else { end.outcome.reason() };
     (StatusMark::from(&end.outcome), outcome_words(&end.outcome), why.map(Redacted::as_str))
 }
 

@@ -218,9 +218,11 @@ fn last_drills(drills: &[DrillResult]) -> HashMap<String, LastDrill> {
         if still_fails && last.passed && last.at.duration_since(at) < SAME_DAY {
             *last = own(std::mem::take(&mut last.recovery_millis));
         }
-        let seconds = drill.recovery_seconds.filter(|_| drill.as_expected && drill.recovered);
+        let seconds = if drill.as_expected && drill.recovered { drill.recovery_seconds } else { None };
         let millis = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()?.as_millis().try_into().ok());
-        if let Some(millis) = millis.filter(|_| last.recovery_millis.len() < TIMES) {
+        if let Some(millis) = millis
+            && last.recovery_millis.len() < TIMES
+        {
             last.recovery_millis.insert(0, millis);
         }
     }

@@ -68,7 +68,7 @@ pub(super) fn is_attempt(kind: &EventKind, state: &RunState) -> bool {
 
 /// The stage under which a step is shown. An undo has none.
 pub(super) fn stage<'a>(step: &str, phase: UnitPhase, state: &'a RunState) -> Option<&'a str> {
-    state.header().stage_of(step).filter(|_| phase == UnitPhase::Apply)
+    if phase == UnitPhase::Apply { state.header().stage_of(step) } else { None }
 }
 
 /// Whether an event of a step in a stage is for the report only: the end of its step says the same, or it is the engine's

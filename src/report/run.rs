@@ -91,7 +91,7 @@ impl<'a> RunReport<'a> {
         for event in self.events {
             if let EventKind::RunResumed(resumed) = &event.kind {
                 own = resumed.verb == RunTakeover::RESUME;
-                end = end.filter(|_| !own);
+                end = if own { None } else { end };
             } else if own && matches!(event.kind, EventKind::RunClosed(_)) {
                 end = Some(event.at);
             }
@@ -102,7 +102,10 @@ impl<'a> RunReport<'a> {
     fn recovery_millis(&self) -> Option<u64> {
         self.state.closed().filter(|(_, closed)| closed.verdict == Verdict::Recovered)?;
         let recovered = kind(self.state.header()) == RunKind::Drill || self.state.has_repaired();
-        self.own_end().filter(|_| recovered)?.since(self.state.opened()).as_millis().try_into().ok()
+        if !recovered {
+            return None;
+        }
+        self.own_end()?.since(self.state.opened()).as_millis().try_into().ok()
     }
 
     fn figures(&self, view: &RunView) -> Vec<NamedText> {
@@ -167,8 +170,10 @@ impl<'a> RunReport<'a> {
     pub fn screen(&self, width: usize) -> String {
         let is_terminal = width < usize::MAX;
         let (mut view, _) = self.flat_view();
-        for event in view.events.iter_mut().filter(|_| is_terminal) {
-            event.step = titled(&event.step, self.state);
+        if is_terminal {
+            for event in view.events.iter_mut() {
+                event.step = titled(&event.step, self.state);
+            }
         }
         let mut out = String::new();
         let mut line = |text: &str| {

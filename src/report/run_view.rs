@@ -59,7 +59,9 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         view.next.extend(closed.next.iter().map(ToString::to_string));
         let refuses = state.was_undone() || state.doubtful_undos().next().is_some();
         let goes_on = header.mode == RunMode::Run && !refuses && state.unproved().is_none();
-        view.next.extend(way_on(&header.run, closed).filter(|_| goes_on));
+        if goes_on {
+            view.next.extend(way_on(&header.run, closed));
+        }
     } else if status != RunStatus::Alive {
         (view.state, view.mark) = ("interrupted: the process that ran it has died", StatusMark::Doubt);
         view.next = after_a_cut(state);
@@ -69,7 +71,9 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     }
     view.next.extend(state.keep_away());
     view.next.extend(duty_words(state));
-    view.next.extend(pause_words(state).into_iter().filter(|_| status != RunStatus::Alive));
+    if status != RunStatus::Alive {
+        view.next.extend(pause_words(state).into_iter());
+    }
     view
 }
 

@@ -40,7 +40,7 @@ impl StepLines {
             kind if is_inner(kind, state) || is_attempt(kind, state) => Vec::new(),
             EventKind::StepOpened { step, phase, .. } => {
                 let now = stage(step, *phase, state).map(str::to_owned);
-                let new = now.clone().filter(|_| now != self.stage);
+                let new = if now == self.stage { None } else { now.clone() };
                 self.stage = now;
                 let (step, host, more) = (String::new(), String::new(), Vec::new());
                 new.map(|what| EventView {

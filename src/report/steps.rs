@@ -69,7 +69,8 @@ pub(super) fn steps<'a>(
             result,
             outputs,
         }));
-        let (mark, outcome, reason) = verdict(&results, opened.filter(|_| state.header().mode == RunMode::Run), alive);
+        let (mark, outcome, reason) =
+            verdict(&results, if state.header().mode == RunMode::Run { opened } else { None }, alive);
         steps.push(StepRun {
             step: format!("{path}{}", phase_words(key.1)),
             title: if path.rsplit('/').next() == Some(title) { String::new() } else { title.to_owned() },

@@ -69,7 +69,7 @@ impl Summary {
         let fold = |texts: &[String]| if terminal.is_some() { similar(texts, state) } else { texts.to_vec() };
         let why = if terminal.is_some() { causes(&view.why, state) } else { vec![view.why.clone()] };
         let why: Vec<String> = why.iter().flat_map(|why| escape_lines(why)).collect();
-        let failed = view.step.as_deref().filter(|_| view.mark != StatusMark::Good);
+        let failed = if view.mark == StatusMark::Good { None } else { view.step.as_deref() };
         let (why, cause) = if failed.is_some() { (Vec::new(), why) } else { (why, Vec::new()) };
 
         // of a run that only reads, the outputs and the evidence are the result
@@ -104,17 +104,15 @@ impl Summary {
         let kept = if terminal.is_some() && !view.kept.is_empty() { kept(state) } else { view.kept.clone() };
 
         let width = terminal.map_or(usize::MAX, |look| look.width.saturating_sub(LABEL + 1));
-        let evidence: Vec<String> = self
-            .evidence
-            .lines()
-            .iter()
-            .filter(|_| !is_brief)
-            .map(|(step, line)| format!("{}  {line}", named(step)))
-            .collect();
+        let evidence: Vec<String> = if is_brief {
+            Vec::new()
+        } else {
+            self.evidence.lines().iter().map(|(step, line)| format!("{}  {line}", named(step))).collect()
+        };
         let evidence = fold(&evidence).into_iter().map(|line| cut(&escape(&line), width));
         // the warning is never cut, and takes no room from the commands
         let caution = state.keep_away();
-        let offered = duty_words(state).filter(|_| is_folded);
+        let offered = if is_folded { duty_words(state) } else { None };
         view.next.retain(|line| Some(line) != caution.as_ref() && Some(line) != offered.as_ref());
         let rows = GOOD_END + caution.as_ref().map_or(0, |text| wrap(&escape(text), width).len());
         // each may hold a command for its host
@@ -220,7 +218,7 @@ fn headline(view: &RunView, state: &RunState, by_title: bool) -> Section {
         state.open_duties().next().map(|_| pending.clause()),
         (!failed.is_empty()).then(|| format!("{} failed", refloat_base::words::count(failed.len(), "host"))),
     ];
-    let left: Vec<String> = left.into_iter().flatten().filter(|_| good && !state.was_undone()).collect();
+    let left: Vec<String> = if good && !state.was_undone() { left.into_iter().flatten().collect() } else { Vec::new() };
     if left.is_empty() && good && state.is_in_duty() {
         Section::heading(view.mark, &format!("{text}, and nothing is pending"))
     } else if left.is_empty() {

@@ -25,7 +25,7 @@ impl Runbook {
     /// The used runbook that an `end` finishes, by its `use` step; `None` if it finishes the whole run.
     pub fn ended_by(&self, end: &Step) -> Option<&Step> {
         let user = self.around(end).into_iter().rfind(|outer| matches!(outer.body, StepBody::Use(_)));
-        user.filter(|_| end.ending() == Some(RunEnding::Done))
+        if end.ending() == Some(RunEnding::Done) { user } else { None }
     }
 
     /// The conditions that are false at a step of this runbook, since an earlier `end` would have kept the run from it.

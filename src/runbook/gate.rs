@@ -310,7 +310,7 @@ fn answer(
     let mut limits = ValueLimits { kind, values: None, min: None, max: None, pattern: None, optional: false };
     let later = |tree: Option<&Tree>| tree.filter(|tree| has_braces(tree)).map(DataTemplate::as_written);
     let found = Box::new(AskExpressions { values: later(values), default: later(default) });
-    let values = values.filter(|_| found.values.is_none()).and_then(|tree| listed(tree, diags));
+    let values = if found.values.is_none() { values.and_then(|tree| listed(tree, diags)) } else { None };
     if let Some(values) = values {
         if values.value.is_empty() && !diags.has_errors_within(values.span) {
             let empty = Diagnostic::error("ask-values", values.span, "expected at least one value, found none");
@@ -318,7 +318,8 @@ fn answer(
         }
         limits.list(&values.value, diags);
     }
-    let default = default.filter(|_| found.default.is_none()).and_then(|tree| limits.typed_or_say(tree, diags));
+    let default =
+        if found.default.is_none() { default.and_then(|tree| limits.typed_or_say(tree, diags)) } else { None };
     GateInput::Answer { limits: Box::new(limits), default, found }
 }
 

@@ -45,7 +45,8 @@ impl Hook {
 impl Step {
     /// The hook and its moment, if this is the step that uses the hook's runbook.
     pub fn hook(&self) -> Option<(&str, HookMoment)> {
-        hooks::of(&self.path).filter(|_| !self.path.contains('/'))
+        let found = hooks::of(&self.path);
+        if self.path.contains('/') { None } else { found }
     }
 }
 

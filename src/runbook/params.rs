@@ -443,7 +443,8 @@ impl ValueLimits {
 
     /// A value of an inventory in the form of this type: there, `yes` and `1` are booleans too.
     pub fn converted(&self, tree: &Tree) -> Tree {
-        let boolean = tree.text().filter(|_| self.kind.value == ValueType::Bool).and_then(text::yaml11::boolean);
+        let boolean =
+            if self.kind.value == ValueType::Bool { tree.text().and_then(text::yaml11::boolean) } else { None };
         boolean.map_or_else(|| tree.clone(), |value| Tree::new(value.into(), tree.span))
     }
 

@@ -7,7 +7,10 @@ use super::schema;
 
 /// The error, if the action cannot be written so.
 pub(super) fn error(key: &str, value: &Tree) -> Option<Diagnostic> {
-    let word = value.value.text().filter(|_| !matches!(key, "look" | "manual"))?;
+    if matches!(key, "look" | "manual") {
+        return None;
+    }
+    let word = value.value.text()?;
     let example = example(key)?;
     let help = match key {
         "wait" if word.parse::<Dur>().is_ok() => format!("write `pause: {word}`, or for example `{example}`"),
@@ -48,8 +51,10 @@ mod tests {
     fn every_action_that_is_a_map_shows_one() {
         let mut shown = Vec::new();
         for about in crate::bodies() {
-            let Some(example) = super::example(about.key).filter(|_| !["look", "manual", "watch"].contains(&about.key))
-            else {
+            if ["look", "manual", "watch"].contains(&about.key) {
+                continue;
+            }
+            let Some(example) = super::example(about.key) else {
                 continue;
             };
             let help = format!("write for example `{example}`");

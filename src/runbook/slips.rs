@@ -27,7 +27,9 @@ pub(super) fn check(steps: &[Tree], sources: &Sources, diags: &Diagnostics) {
                 for (key, value) in entries.iter().filter(|(key, _)| !DATA.contains(&key.as_str())) {
                     let entry = Span { start: key.span.start.min(value.span.start), ..value.span };
                     let slip = cut(key, value, sources).or_else(|| empty(key, value));
-                    if let Some(slip) = slip.filter(|_| !diags.has_errors_within(entry)) {
+                    if let Some(slip) = slip
+                        && !diags.has_errors_within(entry)
+                    {
                         diags.push_slip(slip);
                     }
                     check(std::slice::from_ref(value), sources, diags);

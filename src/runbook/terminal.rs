@@ -29,7 +29,10 @@ const RUN_KEYS: [(&str, &str); 3] = [
 ];
 
 pub(super) fn check(step: &Step, tree: &Tree, diags: &Diagnostics) {
-    let Some(span) = text::key_span(tree, "terminal").filter(|_| step.flow.terminal) else { return };
+    if !step.flow.terminal {
+        return;
+    }
+    let Some(span) = text::key_span(tree, "terminal") else { return };
     let (StepBody::Action(action), Some(run)) = (&step.body, tree.get("run")) else {
         let message = format!("`terminal` cannot be used with `{}`", step.body.key());
         diags.error("not-on-this", span, message).help("set it on a `run` step");

@@ -202,7 +202,11 @@ pub async fn signs(host: &InspectedHost<'_>, subject: &ExaminedServer, api: ApiS
     }
     if signs.api != ApiState::Answers {
         let Volume { denied, error, .. } = volume(host, &subject.store, Some(&subject.user)).await;
-        signs.denied = Some(error.filter(|_| denied.is_none()).map_or(Ok(denied), |why| Err(NoAnswer::Unknown(why))));
+        signs.denied = Some(if denied.is_none() {
+            error.map_or(Ok(denied), |why| Err(NoAnswer::Unknown(why)))
+        } else {
+            Ok(denied)
+        });
     }
     signs
 }
@@ -298,14 +302,14 @@ pub fn examine(subject: &ExaminedServer, signs: &ServerSigns, observed: &Product
         LogState::Read if observed.ending == ExitMeaning::Damage => crash.clone(),
         _ => None,
     };
-    let crash = crash.or(signs.exit.as_ref().filter(|_| failure.is_none()).and_then(trouble::crash_loop));
+    let crash = crash.or(if failure.is_none() { signs.exit.as_ref().and_then(trouble::crash_loop) } else { None });
     let crash = crash.map(|why| trouble::with_limits(&why, signs.exit.as_ref()));
     let ran_out = failure.is_some_and(|error| error.to_lowercase().contains("no space left"));
     let needs = subject.needs_bytes.max(if ran_out { SEGMENT_BYTES } else { 0 });
     let full = volume.full == Some(true) || volume.free_bytes.is_some_and(|free| free < needs);
     let is_missing = !subject.installed && !subject.running && signs.api == ApiState::Silent;
     // a link to nothing in place of the data may lead to a volume that is not there
-    let link = volume.broken_link.as_ref().filter(|_| !answers && observed.copy != LogState::Read);
+    let link = if !answers && observed.copy != LogState::Read { volume.broken_link.as_ref() } else { None };
     let hidden = volume.unmounted.as_ref().or(link);
     let causes = [
         hidden.map(|path| (Cause::NOT_MOUNTED, format!("{path} is not mounted"))),
@@ -368,7 +372,7 @@ fn unseen_loop(subject: &ExaminedServer, signs: &ServerSigns) -> Option<String> 
 
 fn unknowns(subject: &ExaminedServer, signs: &ServerSigns, observed: &ProductObservations) -> Vec<String> {
     let all = [
-        ("its data", observed.copy_why.clone().filter(|_| observed.copy == LogState::Unknown)),
+        ("its data", if observed.copy == LogState::Unknown { observed.copy_why.clone() } else { None }),
         ("its volume", subject.volume.error.clone()),
         ("its last exit", signs.exit.as_ref().and_then(|exit| exit.error.clone())),
         ("the access to its files", signs.denied.clone().and_then(Result::err).map(|why| why.to_string())),

@@ -76,7 +76,7 @@ impl ServerTraits {
         let args = [&pid, &age, &subject.service, &subject.data_dir].into_iter().chain(&files).map(String::as_str);
         let said = host.within(10).script(TRAITS, &args.collect::<Vec<_>>()).await.and_then(ScriptOutput::text);
         let mut traits = Self {
-            age_seconds: subject.age_seconds.filter(|_| subject.running),
+            age_seconds: if subject.running { subject.age_seconds } else { None },
             ..Self::parse(said.as_deref().unwrap_or_default())
         };
         match settings {
@@ -98,7 +98,9 @@ impl ServerTraits {
                 traits.open_files = count.trim().parse().ok();
             } else if let Some((age, file)) = line.strip_prefix("changed ").and_then(|rest| rest.split_once(' ')) {
                 let is_new = traits.changed.iter().all(|(own, _)| own != file);
-                traits.changed.extend(age.parse().ok().filter(|_| is_new).map(|age| (file.to_owned(), age)));
+                if is_new {
+                    traits.changed.extend(age.parse().ok().map(|age| (file.to_owned(), age)));
+                }
             } else if let Some((name, value)) = line.split_once('=') {
                 let all = if name.starts_with("the ") { &mut traits.limits } else { &mut settings };
                 all.insert(name.to_owned(), value.to_owned());

@@ -56,7 +56,10 @@ impl ServerTls {
     /// Why this server refuses the certificate of another.
     fn refusal(&self, other: &Self) -> Option<String> {
         let path = path(&other.own.chain, &self.trusted);
-        let last = path.last().filter(|_| !self.trusted.is_empty())?;
+        if self.trusted.is_empty() {
+            return None;
+        }
+        let last = path.last()?;
         if !self.trusted.contains(last) {
             return Some(format!("the issuer {} is not trusted", last.issuer));
         }
@@ -71,7 +74,10 @@ impl ServerTls {
             Some(address) => ip(own) == Some(address),
             None => own.eq_ignore_ascii_case(name) || own.eq_ignore_ascii_case(&wildcard),
         };
-        let names = self.own.names.as_ref().filter(|_| !self.own.chain.is_empty())?;
+        if self.own.chain.is_empty() {
+            return None;
+        }
+        let names = self.own.names.as_ref()?;
         Some(if names.is_empty() { self.own.common_name.iter().any(fits) } else { names.iter().any(fits) })
     }
 
@@ -79,7 +85,8 @@ impl ServerTls {
     fn refused_by(&self, all: &[Self]) -> Option<String> {
         let mut reasons: Vec<String> = all.iter().filter_map(|other| other.refusal(self)).collect();
         let is_most = 2 * reasons.len() > all.iter().filter(|peer| !peer.trusted.is_empty()).count();
-        reasons.pop().filter(|_| is_most)
+        let found = reasons.pop();
+        if is_most { found } else { None }
     }
 
     /// Says so if its certificate begins later than the clock of its host. Either may be wrong.
@@ -97,7 +104,7 @@ impl ServerTls {
             CertificateName::Likely(name) if all.iter().any(|peer| peer.has_name() == Some(true)) => Some(name),
             _ => None,
         };
-        let missing = missing.filter(|_| self.has_name() == Some(false));
+        let missing = if self.has_name() == Some(false) { missing } else { None };
         let of_sound = all.iter().filter(|peer| peer.refused_by(all).is_none()).find_map(|peer| self.refusal(peer));
         let refused = self.refused_by(all).map(|why| format!("its certificate is refused: {why}"));
         self.too_early()

@@ -170,7 +170,9 @@ pub fn quote(found: &mut Findings, sick: &[(&String, &ServerTrouble)], is_led: b
         if let Some(line) = first_line(request) {
             found.add_detail(CommonEvidence::RequestSays { cause, host: host.clone(), line });
         }
-        if let Some(line) = first_line(meanwhile).filter(|_| meanwhile != log) {
+        if let Some(line) = first_line(meanwhile)
+            && meanwhile != log
+        {
             found.add_detail(CommonEvidence::LoggedMeanwhile { cause, line });
         }
         if let Some(line) = first_line(log) {

@@ -51,7 +51,10 @@ impl SettingsValidator {
         let is_apart = |file: &&String| !folders.iter().any(|folder| Path::new(file).starts_with(folder));
         let apart = files.iter().chain(malformed_file).filter(is_apart);
         let places: Vec<String> = folders.iter().chain(apart).cloned().collect();
-        let program = launch.program.as_deref().filter(|_| !defaults && !places.is_empty())?;
+        if defaults || places.is_empty() {
+            return None;
+        }
+        let program = launch.program.as_deref()?;
 
         // a validator stops at its first error, so a missing flag would hide the others
         let (input, arguments) = as_file(settings, flags).zip(with_input(settings, command)).unzip();

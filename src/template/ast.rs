@@ -71,7 +71,8 @@ fn name_of<'a>(path: impl DoubleEndedIterator<Item = &'a str>) -> Option<String>
     };
     let mut keys = path.rev().filter(|key| !says_nothing(key));
     let last = keys.next()?;
-    let owner = keys.next().filter(|_| ["id", "name", "address", "path", "file", "dir"].contains(&last));
+    let owner = keys.next();
+    let owner = if ["id", "name", "address", "path", "file", "dir"].contains(&last) { owner } else { None };
     Some(owner.map_or_else(|| last.to_owned(), |owner| format!("{owner}_{last}")))
 }
 

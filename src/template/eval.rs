@@ -428,7 +428,8 @@ impl<'a> Evaluator<'a> {
 /// Refuses to pick by position from a `sort` that has put `r10` before `r9`. Elsewhere any fixed order will do.
 fn may_pick(from: &Ex, list: &Value) -> Result<(), EvalError> {
     let is_sorted = matches!(&from.kind, ExKind::Call(call) if call.helper.name == "sort" && call.args.len() == 1);
-    let pairs = list.as_list().filter(|_| is_sorted).unwrap_or_default().windows(2);
+    let pairs = if is_sorted { list.as_list() } else { None };
+    let pairs = pairs.unwrap_or_default().windows(2);
     let mismatch = pairs.filter(|pair| pair[0].as_str().is_some()).find_map(|pair| pair[0].compare(&pair[1]).err());
     mismatch
         .map_or(Ok(()), |mismatch| Err(EvalError::new(from.range.clone(), Kind::Compare { helper: "sort", mismatch })))

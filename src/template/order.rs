@@ -94,7 +94,8 @@ fn is_misleading(a: &str, b: &str) -> bool {
         return true;
     }
     // IDs have one length, and their digits are no numbers
-    let first = runs(a).zip(runs(b)).find(|(a, b)| a != b).filter(|_| a.len() != b.len() && !ADDRESS.is_match(a));
+    let first =
+        if a.len() != b.len() && !ADDRESS.is_match(a) { runs(a).zip(runs(b)).find(|(a, b)| a != b) } else { None };
     differs(first.and_then(|(a, b)| Some(number(a)?.cmp(&number(b)?))))
 }
 

@@ -110,7 +110,7 @@ impl<'a> Parser<'a> {
         let Refusal { mut problem, meant } = refusal;
         let mut infix = self.attempt(|this| this.term(meant.as_ref()?, lenient));
         let correction =
-            meant.filter(|_| infix.is_valid()).map(|term| format!("write `{}`", term.spelled(self.source)));
+            if infix.is_valid() { meant.map(|term| format!("write `{}`", term.spelled(self.source))) } else { None };
         if prefix.is_valid() {
             for warning in &mut prefix.problems {
                 warning.help = correction.clone().or(warning.help.take());
@@ -128,7 +128,10 @@ impl<'a> Parser<'a> {
     /// In a template file, what is written as in a runbook is one mistake.
     fn as_handlebars(&self, prefix: Attempt, reading: Result<Term, Box<Refusal>>, tokens: &[Token]) -> Attempt {
         let meant = reading.map_or_else(|refusal| refusal.meant, Some);
-        let Some(meant) = meant.filter(|_| !prefix.is_valid() && !looks_prefix(tokens)) else { return prefix };
+        if prefix.is_valid() || looks_prefix(tokens) {
+            return prefix;
+        }
+        let Some(meant) = meant else { return prefix };
         let help = match meant.in_prefix_form(self.source) {
             Some(text) => format!("write `{text}`"),
             None => "compute the value in a `set` step, and insert its output here".to_owned(),
@@ -188,7 +191,9 @@ impl<'a> Parser<'a> {
                     Value::Null => reference.allows_null |= is_equality,
                     other => reference.compared = Some(other.kind()),
                 }
-                reference.equals.extend(literal.as_str().filter(|_| is_equality).map(str::to_owned));
+                if is_equality {
+                    reference.equals.extend(literal.as_str().map(str::to_owned));
+                }
             }
         }
     }

@@ -94,7 +94,7 @@ impl RenderedText {
 
     /// The expression of an empty value, if the text is nothing else.
     pub fn only_empty(&self) -> Option<&str> {
-        self.empty.first().filter(|_| self.text.trim().is_empty()).map(|(_, written)| written.as_str())
+        if self.text.trim().is_empty() { self.empty.first().map(|(_, written)| written.as_str()) } else { None }
     }
 
     /// Adds the uses of an empty variable, unless the text gives it a default or more than the `known` assignments.

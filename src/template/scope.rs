@@ -83,7 +83,7 @@ pub(super) fn instead_of(path: &str, known: &[String]) -> String {
     let name = path.rsplit('.').next().unwrap_or(path);
     let names = || known.iter().map(String::as_str);
     // Of one or two letters everything is near.
-    let near = || nearest(name, names()).filter(|_| name.len() > 2);
+    let near = || if name.len() > 2 { nearest(name, names()) } else { None };
     if let Some(near) = names().find(|known| known.eq_ignore_ascii_case(name)).or_else(near) {
         return format!("; did you mean `{near}`?");
     }

@@ -35,7 +35,7 @@ pub fn parse_shared(source: SourceId, text: &str, diags: &Diagnostics) -> Option
             return None;
         }
         let (tree, covered, found, dropped) = outcome(source, text).ok()?;
-        tree.filter(|_| covered.is_empty() && found.is_empty() && dropped.is_empty())
+        if covered.is_empty() && found.is_empty() && dropped.is_empty() { tree } else { None }
     };
     let Some(mut tree) = Option::clone(&TREES.get(text, flawless)) else {
         return parse(source, text, diags);
@@ -105,7 +105,7 @@ fn outcome(source: SourceId, text: &str) -> io::Result<Outcome> {
                     if let Some(cause) = pasted::cause(source, text, &finding) {
                         return (None, covered, vec![cause], Vec::new());
                     }
-                    let cover = syntax::cover(&tried, &finding).filter(|_| covered.len() < MAX_COVERED);
+                    let cover = if covered.len() < MAX_COVERED { syntax::cover(&tried, &finding) } else { None };
                     let Some(range) = cover.filter(|range| tried[range.clone()].bytes().any(|b| b != b'x')) else {
                         return (None, covered, vec![finding], Vec::new());
                     };

@@ -136,7 +136,10 @@ fn block(source: &str, begin: usize, raw: &str, value: &str, range: &Range<usize
 /// Locates `part` in a scalar of any style, if it occurs exactly once.
 fn once(raw: &str, part: &str) -> Option<Range<usize>> {
     let mut places = raw.match_indices(part);
-    let (start, _) = places.next().filter(|_| !part.is_empty())?;
+    let (start, _) = places.next()?;
+    if part.is_empty() {
+        return None;
+    }
     places.next().is_none().then_some(start..start + part.len())
 }
 

@@ -115,7 +115,7 @@ impl<'a> HostWriter<'a> {
         started: Option<oneshot::Sender<WorkStart>>,
     ) -> Result<WorkResult, LinkError> {
         let boot = self.boot.clone().or_else(|| work.boot.clone());
-        let reconnect_within = self.reconnect_within.filter(|_| !work.ends_connection);
+        let reconnect_within = if work.ends_connection { None } else { self.reconnect_within };
         self.link.claim(&self.permit, &UnitWork { boot, reconnect_within, ..work.clone() }, started).await
     }
 

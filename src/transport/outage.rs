@@ -189,7 +189,9 @@ impl HostConnection {
             wanted.short
         };
         loop {
-            if let Some(pause) = retry::pause(Retry::Busy, tries, retry::random()).filter(|_| tries > 0) {
+            if let Some(pause) = retry::pause(Retry::Busy, tries, retry::random())
+                && tries > 0
+            {
                 tokio::time::sleep(pause).await;
             }
             let earliest = self.wanted.lock().earliest;

@@ -97,7 +97,7 @@ impl Dialog {
 
     /// Kills the program if it is at a prompt: PAM would count the end of its input as another wrong password.
     pub(super) async fn abandon(self, opener: &dyn Opener) {
-        let (Some(pid), mark) = (self.pid.filter(|_| self.is_waiting()), &self.mark) else { return };
+        let (Some(pid), mark) = (if self.is_waiting() { self.pid } else { None }, &self.mark) else { return };
         let kill = async {
             // grep exits with 1 if the PID was reused, and with 2 if the process is gone or hidden by `hidepid`
             let command =

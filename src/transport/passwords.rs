@@ -125,8 +125,8 @@ impl History {
     pub(super) fn given_up(&self, user: &str) -> Option<&String> {
         let own = self.failed.get(user).and_then(|failures| failures.last());
         let failures = self.rejected.len() + self.failed.values().flatten().count();
-        let others = self.failed.values().flatten().min().filter(|_| !self.accepted.contains_key(user));
-        own.or(others).filter(|_| failures >= MAX_FAILURES)
+        let others = if self.accepted.contains_key(user) { None } else { self.failed.values().flatten().min() };
+        if failures >= MAX_FAILURES { own.or(others) } else { None }
     }
 
     fn has_rejected(&self, candidate: &Arc<Candidate>) -> bool {
@@ -217,7 +217,10 @@ impl Passwords {
     /// Prompts the operator for an account's password. Returns whether there was an answer.
     pub(super) async fn ask(&self, account: &PasswordAccount) -> bool {
         let mut history = self.history(account).await;
-        let Some(provider) = self.provider.as_ref().filter(|_| history.rejected.len() < MAX_FAILURES) else {
+        if history.rejected.len() >= MAX_FAILURES {
+            return false;
+        }
+        let Some(provider) = self.provider.as_ref() else {
             return false;
         };
         let previous = self.known.lock().previous.get(&account.user).cloned();

@@ -407,7 +407,7 @@ impl RunnerLink {
                 Some(n) => Ok(sessions.swap_remove(n).1),
                 None => self.pool.extra(&*self.opener, &user).await.map(|lease| lease.session),
             };
-            let token = self.token.get().filter(|_| owners.contains(&user));
+            let token = if owners.contains(&user) { self.token.get() } else { None };
             let told = self.last(ready, op, token.map_or("", String::as_str)).await;
             // a user that sudo refuses has nothing to clean up
             heard &= told || user.is_some() && !owners.contains(&user);

@@ -231,7 +231,10 @@ impl Shells {
             if counts && (is_new || refused) {
                 history.fail(user, text);
             }
-            if let Some(trial) = trial.as_mut().filter(|_| counts && refused) {
+            if let Some(trial) = trial.as_mut()
+                && counts
+                && refused
+            {
                 trial.record(&self.access.host, false);
             }
             return Err(error);

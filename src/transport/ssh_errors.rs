@@ -167,7 +167,8 @@ fn let_me_in(line: &str, host: &HostAddr) -> String {
     // the refusal may come from a jump host, and then names that host
     let login = line.split_once(": ").map_or("", |(login, _)| login);
     let here = login.rsplit('@').next() == Some(host.address.as_str());
-    let port = host.port.filter(|_| here).map(|port| format!("-p {port} ")).unwrap_or_default();
+    let port = if here { host.port.map(|port| format!("-p {port} ")) } else { None };
+    let port = port.unwrap_or_default();
     format!("Load a key that it accepts (ssh-add FILE), or add yours there: ssh-copy-id {port}{login}")
 }
 

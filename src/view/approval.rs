@@ -119,8 +119,8 @@ impl PendingApproval {
             Some(format!("Read the plan and decide: {link}")),
             list("What cannot be undone:", gate.losses.clone().unwrap_or_default()),
             Some(facts.join("\n")),
-            list("Params:", params).filter(|_| !has_stages),
-            list("Changes after the approval:", self.changes()).filter(|_| !has_stages),
+            if has_stages { None } else { list("Params:", params) },
+            if has_stages { None } else { list("Changes after the approval:", self.changes()) },
         ];
         blocks.into_iter().flatten().collect::<Vec<_>>().join("\n\n")
     }

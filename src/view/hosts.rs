@@ -43,7 +43,7 @@ impl<'a> Name<'a> {
     /// The number is the last one before the domain, or the last one of an address.
     fn of(host: &'a str) -> Self {
         let digit = |c: char| c.is_ascii_digit();
-        let own = host.split_once('.').filter(|_| !host.starts_with(digit)).map_or(host, |(own, _)| own);
+        let own = if host.starts_with(digit) { host } else { host.split_once('.').map_or(host, |(own, _)| own) };
         let (numbered, after) = host.split_at(own.rfind(digit).map_or(host.len(), |at| at + 1));
         let (before, digits) = numbered.split_at(numbered.trim_end_matches(digit).len());
         Self { before, after, number: digits.parse().ok(), digits }

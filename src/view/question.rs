@@ -49,7 +49,7 @@ impl QuestionParts {
 
     /// The same, unless the message says more than its pieces, as that of an earlier release does.
     pub fn of_all(message: &str, pieces: &[impl ToString]) -> Option<Self> {
-        Self::asked(pieces).filter(|_| pieces.iter().map(ToString::to_string).collect::<String>() == message)
+        if pieces.iter().map(ToString::to_string).collect::<String>() == message { Self::asked(pieces) } else { None }
     }
 
     #[must_use]

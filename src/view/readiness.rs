@@ -84,7 +84,10 @@ pub struct ReadinessRow {
 impl ReadinessRow {
     /// The open risk that would spoil a run which could start, as a missing backup does a restore.
     pub fn spoiled_by(&self) -> Option<&Risk> {
-        self.diagnosis.as_ref().filter(|_| self.state == Readiness::Ready)?.risks.spoiling(&self.runbook)
+        if self.state != Readiness::Ready {
+            return None;
+        }
+        self.diagnosis.as_ref()?.risks.spoiling(&self.runbook)
     }
 
     /// Its state, for people.

@@ -418,7 +418,7 @@ impl PreparedAction for Job {
             let result = Value::map([("path", Value::str(&*self.receiver.path)), ("size_bytes", size)]);
             let mut applied = ActionResult::new(verb == "changed", result);
             let notes =
-                [replacement_note(&self.receiver.path, &done.stderr), self.sender.holes_note().filter(|_| applied.changed)];
+                [replacement_note(&self.receiver.path, &done.stderr), if applied.changed { self.sender.holes_note() } else { None }];
             applied.printed.note = notes.into_iter().flatten().reduce(|a, b| format!("{a}; {b}"));
             Ok(applied)
         })

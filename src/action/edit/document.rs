@@ -37,7 +37,7 @@ pub fn entry(
         }
         (Some(new), None, Some(step)) => {
             let new = &document.typed_like(step.value, new);
-            let written = step.value.value.text().filter(|_| matches!(step.value.value, Node::Literal(_)));
+            let written = if matches!(step.value.value, Node::Literal(_)) { step.value.value.text() } else { None };
             let respelled = written.zip(new.written.as_deref()).is_some_and(|(old, new)| old != new);
             if data(step.value) == new.json && !respelled {
                 return Ok(bytes.to_vec());
@@ -49,7 +49,7 @@ pub fn entry(
         (Some(new), Some((first, rest)), last) => {
             let nested = |keys: &[String]| {
                 let json = keys.iter().rfold(new.json.clone(), |inner, key| Json::from_iter([(key.clone(), inner)]));
-                NewValue { json, written: new.written.clone().filter(|_| keys.is_empty()), is_computed: false }
+                NewValue { json, written: if keys.is_empty() { new.written.clone() } else { None }, is_computed: false }
             };
             found.place(&mut wanted, 0).into_iter().for_each(|place| place[first] = nested(rest).json);
             let map = last.map_or(&root, |step| step.value);
@@ -80,7 +80,7 @@ pub fn value(bytes: &[u8], syntax: ValueSyntax, key: &KeyPath) -> Option<String>
     let root = parse(&readable(bytes), syntax).ok()?;
     let found = walk(&root, key).ok().filter(|found| found.missing.is_empty())?;
     let tree = found.steps.last()?.value;
-    let written = tree.value.text().filter(|_| matches!(tree.value, Node::Literal(_)));
+    let written = if matches!(tree.value, Node::Literal(_)) { tree.value.text() } else { None };
     Some(written.map_or_else(|| data(tree).to_string(), str::to_owned))
 }
 
@@ -194,7 +194,7 @@ impl Document<'_> {
             |old: &str| is_scalar(old.as_bytes()) && is_scalar(text.as_bytes()) && is_flag(old) == is_flag(&text);
         match &new.json {
             Json::String(_) if is_alike(written) && (new.is_computed || is_word(&text)) => {
-                let typed = parse(&text, self.syntax).ok().filter(|_| is_padded(written) || !is_padded(&text));
+                let typed = if is_padded(written) || !is_padded(&text) { parse(&text, self.syntax).ok() } else { None };
                 typed.map_or_else(|| new.clone(), |tree| NewValue { json: data(&tree), written: Some(text), ..*new })
             }
             Json::Number(_) | Json::Bool(_)

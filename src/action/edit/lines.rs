@@ -56,8 +56,8 @@ impl<'a> EditableLines<'a> {
             let line = whole.strip_suffix(b"\n").unwrap_or(whole);
             // also on a last line without its end, which a line after it would complete
             let line = line.strip_suffix(b"\r").unwrap_or(line);
-            if let Some(heading) =
-                if is_ssh { &BLOCK } else { &HEADING }.captures(line).filter(|_| dialect.has_sections())
+            if let Some(heading) = if is_ssh { &BLOCK } else { &HEADING }.captures(line)
+                && dialect.has_sections()
             {
                 let name = words(&String::from_utf8_lossy(&heading[1]));
                 inside = is_inside(&name);

@@ -67,7 +67,10 @@ fn among(path: &str, text: &[u8], wanted: &SettingAssignment, counts: impl Fn(us
         FileDialect::Redis => !dialect.has_classes(&wanted.key) && !ADDED.contains(&wanted.key.as_str()),
         _ => matches!(dialect, FileDialect::Ssh | FileDialect::Postgresql | FileDialect::Mysql),
     };
-    let Some(value) = wanted.value.as_ref().filter(|_| is_single) else { return rivals };
+    if !is_single {
+        return rivals;
+    }
+    let Some(value) = wanted.value.as_ref() else { return rivals };
     let mut sections = vec![section.map(str::to_owned)];
     if dialect == FileDialect::Mysql {
         let headings = EditableLines::new(text, "\n", dialect, None).map(|all| all.headings).unwrap_or_default();

@@ -126,8 +126,10 @@ impl<'a> SettingLines<'a> {
         let joins =
             !matches!(self.dialect, FileDialect::Ssh | FileDialect::Postgresql | FileDialect::Mysql | FileDialect::Php);
         let is_continuation = joins && n > 0 && self.lines.has_content(n - 1) && self.lines.get(n - 1).ends_with(b"\\");
+        if is_continuation || self.script.is_text(n) {
+            return None;
+        }
         SettingLine::of(self.lines.get(n), self.key, self.dialect)
-            .filter(|_| !is_continuation && !self.script.is_text(n))
     }
 
     /// Whether a line gives the key another value.
@@ -167,7 +169,10 @@ impl<'a> SettingLines<'a> {
 
     /// Refuses a value for one class while the key has a line for another.
     fn check_class(&self, new: &NewText) -> Result<(), EditRefusal> {
-        let Some(word) = class(&new.text).filter(|_| self.dialect.has_classes(self.key)) else { return Ok(()) };
+        if !self.dialect.has_classes(self.key) {
+            return Ok(());
+        }
+        let Some(word) = class(&new.text) else { return Ok(()) };
         let is_other = |old: SettingLine<'_>| class(&String::from_utf8_lossy(old.value)).is_some_and(|old| old != word);
         if !self.lines.within.iter().filter_map(|n| self.at(*n)).any(is_other) {
             return Ok(());
@@ -334,7 +339,8 @@ impl<'a> SettingLine<'a> {
         if behind.first().is_some_and(is_sign) && separator.last().is_some_and(u8::is_ascii_whitespace) && is_spaced {
             (separator, behind) = rest.split_at(separator.trim_ascii_end().len());
         }
-        let length = QUOTED.captures(behind).filter(|_| dialect.has_quotes()).map_or_else(
+        let length = if dialect.has_quotes() { QUOTED.captures(behind) } else { None };
+        let length = length.map_or_else(
             || {
                 let comment = behind.windows(2).position(|pair| pair[0].is_ascii_whitespace() && is_sign(&pair[1]));
                 let value = behind[..comment.unwrap_or(behind.len())].trim_ascii_end();

@@ -112,7 +112,7 @@ fn replace(item: &mut Item, new: &NewValue, key: &KeyPath) -> Result<(), EditRef
     let (old, text) = (item.as_value(), new.text());
     let is_number = |value: &Value| value.is_integer() || value.is_float();
     let is_like = |old: &Value, new: &Value| old.type_name() == new.type_name() || is_number(old) && is_number(new);
-    let mut value = match (old, text.parse::<Value>().ok().filter(|_| text.trim() == text)) {
+    let mut value = match (old, if text.trim() == text { text.parse::<Value>().ok() } else { None }) {
         (Some(Value::String(old)), _) if is_scalar(old.value().as_bytes()) && is_scalar(text.as_bytes()) => text.into(),
         (_, Some(typed)) if !new.is_computed && (new.written.is_some() || text.starts_with(['"', '\'', '['])) => {
             if new.json.is_array() { of_json(&new.json)? } else { typed }

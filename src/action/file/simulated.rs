@@ -81,7 +81,9 @@ fn read_others(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAns
     for pattern in &call.args {
         let Ok(glob) = globset::Glob::new(pattern).map(|glob| glob.compile_matcher()) else { continue };
         for (path, item) in host.files.entries(pattern.rsplit_once('/').map_or("/", |(folder, _)| folder)) {
-            if let Some(content) = item.content().filter(|_| glob.is_match(&path)) {
+            if let Some(content) = item.content()
+                && glob.is_match(&path)
+            {
                 all.extend([path.as_bytes(), b"\0", content, b"\0"].concat());
             }
         }

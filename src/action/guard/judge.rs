@@ -53,7 +53,7 @@ pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placemen
         Some(probe) => format!("{}; {words}", probe.subject(&*fleet.scope(host, None))),
         None => words.clone(),
     };
-    let about = host.filter(|_| guard.is_of_each_host()).map(str::to_owned);
+    let about = if guard.is_of_each_host() { host.map(str::to_owned) } else { None };
     let observes = guard.observes();
     let expectation = guard.expectation();
     GuardJudgement {
@@ -285,7 +285,8 @@ async fn count(members: &HostCondition, amount: CountBound, fleet: &dyn Fleet, c
         (false, false) => GuardTruth::Fails,
         (false, true) => GuardTruth::Unknown,
     };
-    let until = each.iter().flatten().filter(|_| verdict == GuardTruth::Unknown).find_map(|seen| seen.until.clone());
+    let until =
+        if verdict == GuardTruth::Unknown { each.iter().flatten().find_map(|seen| seen.until.clone()) } else { None };
     let unheard = verdict == GuardTruth::Unknown && until.is_none();
     // only the count decides, but a host that could not be asked keeps its verdict, and gives its own reason
     let stands_alone = |seen: &GuardObservation| seen.verdict == verdict && seen.unheard;

@@ -134,7 +134,8 @@ impl LinkAsker {
     fn decode(&self, mut written: Json) -> Result<(Probe, Texts), ProbeError> {
         let (diags, mut texts) = (Diagnostics::new(), Texts::default());
         texts.take(&mut written);
-        let probe = Probe::decode_whole(&text::from_json(&written, self.span), &diags).filter(|_| !diags.has_errors());
+        let probe = Probe::decode_whole(&text::from_json(&written, self.span), &diags);
+        let probe = if diags.has_errors() { None } else { probe };
         let wrong = || diags.sorted().into_iter().map(|diagnostic| diagnostic.message).collect::<Vec<_>>().join("; ");
         Ok((probe.ok_or_else(|| ProbeError::Unasked(wrong()))?, texts))
     }

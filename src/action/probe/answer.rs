@@ -130,7 +130,7 @@ impl ProbeError {
 
     /// The code of the link's failure, if that is the error.
     pub fn link_code(&self) -> Option<ReasonCode> {
-        self.reason().code.filter(|_| self.is_of_the_link())
+        if self.is_of_the_link() { self.reason().code } else { None }
     }
 
     /// Whether the link is missing or has failed.

@@ -34,7 +34,7 @@ pub(super) async fn ask(
     let output = OutputText::new(
         &heard.insert(RawProbeAnswer { ending, failed: !success, stdout: bytes, stderr: Vec::new() }).stdout,
     );
-    let lack = lack(status).filter(|_| !success);
+    let lack = if success { None } else { lack(status) };
     let value = if success {
         answer::understood(probe, &output, false, scope).map_err(|error| match error.lack() {
             Some(lack) => {

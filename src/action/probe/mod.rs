@@ -79,13 +79,18 @@ impl Probe {
         let error = match found {
             Ok(mut found @ ProbeResult { lack: Some(lack), .. }) if !judged() => {
                 // the readers may want the body of an error page
-                found.seen.extend(http::status_hint(&found).filter(|_| !readers.is_empty()));
+                if !readers.is_empty() {
+                    found.seen.extend(http::status_hint(&found));
+                }
                 found.into_error(lack)
             }
             Ok(found) => return Ok(ProbeResult { lack: None, ..found }),
             Err(error) => error,
         };
-        let Some(lack) = error.lack().filter(|_| self.optional) else { return Err(error) };
+        if !self.optional {
+            return Err(error);
+        }
+        let Some(lack) = error.lack() else { return Err(error) };
         let value = match lack {
             NoAnswerReason::Absent => Value::Null,
             NoAnswerReason::Unasked => Value::unasked(error.to_string()),

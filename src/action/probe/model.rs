@@ -502,10 +502,9 @@ impl CommandProbe {
         let inline = command.as_ref().and_then(|text| inline_script(text, args.is_some()));
         crate::command::args_of_script(tree, script.is_some() || inline.is_some(), diags);
         if let Some(stdin) = &stdin {
-            let words =
-                command.as_ref().filter(|_| inline.is_none()).map(crate::command::plain_words).or_else(|| {
-                    argv.as_ref().map(|list| list.iter().map(|word| word.source().value.clone()).collect())
-                });
+            let words = if inline.is_none() { command.as_ref().map(crate::command::plain_words) } else { None };
+            let words = words
+                .or_else(|| argv.as_ref().map(|list| list.iter().map(|word| word.source().value.clone()).collect()));
             crate::command::read_as_program(&words.unwrap_or_default(), stdin, diags);
         }
         match (command, argv, script) {

@@ -88,7 +88,7 @@ async fn find(
     let request = exchange::request(sending.method, &target, headers, sending.body.clone());
     let request = request.map_err(|error| failed(error.to_string()))?;
     // the user matters only for access to TLS files or a socket
-    let user = login.user.clone().filter(|_| target.tls || socket.is_some());
+    let user = if target.tls || socket.is_some() { login.user.clone() } else { None };
     let there = |why: String| FromHost::new(why, &target, socket.as_deref(), &request, &files, user);
     if let Some(socket) = &socket {
         let there = there(format!("{socket} is a socket of the host")).await;

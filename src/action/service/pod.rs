@@ -34,7 +34,7 @@ const BACK_OFF: Duration = Duration::from_mins(5);
 
 /// The pod of a host, if this service is its container.
 pub(crate) fn of<'a>(look: &'a dyn HostReader, service: &str) -> Option<&'a PodContainer> {
-    look.pod().filter(|_| service.starts_with(PREFIX))
+    if service.starts_with(PREFIX) { look.pod() } else { None }
 }
 
 /// The state of a container as that of a service. It starts with its node unless it is stopped.

@@ -30,7 +30,8 @@ fn state(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> String {
         host.unknown.insert(format!("service {name}"));
         return "absent ? - - -\n".to_owned();
     };
-    let pid = host.pids(name).first().filter(|_| service.running).map_or("-".to_owned(), u32::to_string);
+    let pid =
+        if service.running { host.pids(name).first().map_or("-".to_owned(), u32::to_string) } else { "-".to_owned() };
     let enabled = if service.enabled && !service.masked { "yes" } else { "no" };
     let run = if service.running { "running" } else { "stopped" };
     let mask = if service.masked { " masked" } else { "" };

@@ -109,7 +109,9 @@ impl AlertingRules {
             let near = nearest(name, names.iter().copied()).map(|near| format!("; did you mean `{near}`?"));
             return vec![(None, format!("no rule has the alert `{name}`{}", near.unwrap_or_default()))];
         };
-        if let Some(label) = self.unmatched(first, alert).filter(|_| fitting.is_empty()) {
+        if let Some(label) = self.unmatched(first, alert)
+            && fitting.is_empty()
+        {
             let values = alert.matches[label].join(" or ");
             return vec![(Some(label), format!("no rule of `{name}` gives the label `{label}` the value {values}"))];
         }

@@ -73,7 +73,7 @@ pub fn take(file: &Path, params: &[(String, String)], common: &CommonArgs) -> Re
     let bytes = std::fs::read(file).map_err(|error| wrong(&error))?;
     let saved = PlanFile::read(&bytes).map_err(|error| wrong(&error))?;
     let missing = drift::missing(&saved.origin);
-    let origin = Some(&saved.origin).filter(|_| missing.is_none());
+    let origin = if missing.is_none() { Some(&saved.origin) } else { None };
     let plan = stored::restore(&saved.stored.bytes(), saved.plan, origin, params, common)?;
     if let Some((name, _)) = params.iter().find(|(name, _)| !is_secret(&plan, name)) {
         print::error(format!(
@@ -121,7 +121,8 @@ fn check_files(
     let env = |name: &str| saved.env.get(name).cloned().unwrap_or_else(|| controller::var(name));
     // secrets are not compared, so none is read a second time
     let inputs = PlanInputs { env: &env, secrets: &|_| Ok(None), ..subject.inputs() };
-    let made = project::plan(inputs, &mut sources, &diags).filter(|_| !diags.has_errors());
+    let made = project::plan(inputs, &mut sources, &diags);
+    let made = if diags.has_errors() { None } else { made };
     let name = plan.digest.short();
     let Some(now) = made.map(|made| made.plan) else {
         print::findings_of_a_plan(&sources, &diags.into_sorted(), common);

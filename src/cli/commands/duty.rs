@@ -121,9 +121,11 @@ async fn finish_duties(
     // a pause stays unless it is named
     let stays: Vec<Duty> =
         duties.extract_if(.., |duty| duty.is_pause() && !args.close && !args.duties.contains(&duty.name())).collect();
-    for duty in stays.iter().filter(|_| duties.is_empty() && common.output == OutputFormat::Text) {
-        let name = escape(&duty.name());
-        sayln!("{name}: stays until the host is back in service. To lift it now: refloat duty {id} {name}");
+    if duties.is_empty() && common.output == OutputFormat::Text {
+        for duty in stays.iter() {
+            let name = escape(&duty.name());
+            sayln!("{name}: stays until the host is back in service. To lift it now: refloat duty {id} {name}");
+        }
     }
     if duties.is_empty() && run.state.unproved().is_none() {
         print_replaced(&run, &args.duties, common);

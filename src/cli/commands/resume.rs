@@ -128,11 +128,13 @@ async fn resume_run(
         Some(passwords) => passwords,
         None => args.password.read(&handle).await?,
     };
-    let origin = run.state.header().origin.as_ref().filter(|_| is_by_name);
+    let origin = if is_by_name { run.state.header().origin.as_ref() } else { None };
     let recovered = origin.and_then(|origin| RecoveredCluster::of(&plan, origin, &args.param, &passwords));
     let session = engine.resume(plan, run, resumption).await?;
     let exit = execute::attend(session, answers, passwords, handle, common).await?.verdict.exit();
-    if let Some(recovered) = recovered.filter(|_| exit == Exit::Ok) {
+    if let Some(recovered) = recovered
+        && exit == Exit::Ok
+    {
         Box::pin(recovered.show(common)).await;
     }
     Ok(exit)

@@ -190,7 +190,7 @@ async fn execute_run(
     let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
     let answers = AnswerArgs::new(&plan, &args.confirm, args.yes).by_step(args.step);
     let approvers = common.caller.approvers(&plan.runbook);
-    let recovered = RecoveredCluster::of(&plan, &origin, &args.param, &passwords).filter(|_| is_by_name);
+    let recovered = if is_by_name { RecoveredCluster::of(&plan, &origin, &args.param, &passwords) } else { None };
     let new =
         NewRun { id, reason, origin: Some(origin), checkout, from, skip, overrule, takeover, approvers, drill: false };
     let session = engine.start(plan, new).await?;
@@ -201,7 +201,9 @@ async fn execute_run(
         None => execute::attend(session, answers, passwords, handle, common).await,
     };
     let exit = closed?.verdict.exit();
-    if let Some(recovered) = recovered.filter(|_| exit == Exit::Ok) {
+    if let Some(recovered) = recovered
+        && exit == Exit::Ok
+    {
         Box::pin(recovered.show(common)).await;
     }
     Ok(exit)

@@ -23,7 +23,10 @@ pub struct MutedEcho(());
 impl MutedEcho {
     /// None without a terminal.
     pub fn new() -> Option<Self> {
-        let modes = tcgetattr(stdin()).ok().filter(|_| is_possible())?;
+        if !is_possible() {
+            return None;
+        }
+        let modes = tcgetattr(stdin()).ok()?;
         *AUDIBLE.lock().unwrap_or_else(PoisonError::into_inner) = Some(modes);
         let muted = Self(());
         muted.set(true);
@@ -53,7 +56,9 @@ impl Drop for MutedEcho {
 /// Ends [`MutedEcho`], also for a process that exits without unwinding. Discards unread input, which must not reach the shell.
 pub fn unmute() {
     let modes = AUDIBLE.lock().unwrap_or_else(PoisonError::into_inner).take();
-    if let Some(modes) = modes.filter(|_| is_possible()) {
+    if let Some(modes) = modes
+        && is_possible()
+    {
         let _ = tcflush(stdin(), QueueSelector::IFlush);
         let _ = tcsetattr(stdin(), OptionalActions::Now, &modes);
     }

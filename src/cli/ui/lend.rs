@@ -33,7 +33,9 @@ impl LentTerminal {
 
 impl Drop for LentTerminal {
     fn drop(&mut self) {
-        if let Some(modes) = self.modes.as_ref().filter(|_| hidden_input::is_possible()) {
+        if let Some(modes) = self.modes.as_ref()
+            && hidden_input::is_possible()
+        {
             // what was typed for the command must not answer a later question
             let _ = tcsetattr(stdin(), OptionalActions::Flush, modes);
         }

@@ -115,7 +115,10 @@ pub async fn follow(
             Some(state) => state.apply(&event).is_ok(),
             None => RunState::open(&event).map(|opened| state = Some(opened)).is_ok(),
         };
-        let Some(now) = state.as_ref().filter(|_| known) else { break };
+        if !known {
+            break;
+        }
+        let Some(now) = state.as_ref() else { break };
         reporter.event(&event, now);
         SHOWN.send_replace(event.seq);
         match &event.kind {

@@ -316,7 +316,7 @@ impl Run {
                 None => done = true,
             }
         }
-        Ok(skipped.filter(|_| !done))
+        Ok(if done { None } else { skipped })
     }
 
     /// Asks again for the sensitive values that the `late` steps or their members read.

@@ -83,9 +83,10 @@ impl Run {
             }
         }
         let destructive = self.plan.runbook.risk.value == RiskLevel::Destructive;
-        let Some((_, first)) =
-            duties.first().filter(|_| !doubts.is_empty() || destructive && attended && !changes.is_empty())
-        else {
+        if doubts.is_empty() && (!destructive || !attended || changes.is_empty()) {
+            return Ok(());
+        }
+        let Some((_, first)) = duties.first() else {
             return Ok(());
         };
         let mut lines = vec!["A host that is back may have rejoined since the run.".to_owned()];

@@ -47,7 +47,10 @@ impl Check<'_> {
         let links = &self.run.hosts.links;
         let verdicts = join_all(placements.iter().zip(&rendered).map(|(placement, rendered)| async move {
             let Rendered::Ready(ready, _) = rendered else { return None };
-            let link = links.get(&placement.executor)?.as_ref().ok().filter(|_| ready.unsendable().is_none())?;
+            let link = links.get(&placement.executor)?.as_ref().ok()?;
+            if ready.unsendable().is_some() {
+                return None;
+            }
             Some(match self.run.hosts.source(&**ready, &**link) {
                 Ok(source) => ready.check_with(link.look(), source.look(), CheckDepth::Changes).await,
                 Err(error) => Err(error.into()),
@@ -191,7 +194,7 @@ impl Check<'_> {
                 self.would_act(placement, &change, action.effect());
             }
         }
-        self.foresee_sent(step, Some(placement), forecast, sends.filter(|_| !holds)).await?;
+        self.foresee_sent(step, Some(placement), forecast, if holds { None } else { sends }).await?;
         Ok(holds)
     }
 
@@ -331,7 +334,10 @@ fn request(body: &str, own: &[String]) -> String {
         let all: Vec<&str> = all.filter_map(serde_json::Value::as_str).collect();
         shlex::try_join(all).unwrap_or_default()
     };
-    let Some(script) = text("script").or(Some("")).filter(|_| body.contains_key("script")) else {
+    if !body.contains_key("script") {
+        return serde_json::Value::Object(body.clone()).to_string();
+    }
+    let Some(script) = text("script").or(Some("")) else {
         return serde_json::Value::Object(body.clone()).to_string();
     };
     let mut how = String::new();

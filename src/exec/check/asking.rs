@@ -112,7 +112,7 @@ impl Check<'_> {
             let hosts = seen.host.as_deref().map_or_else(|| all.clone(), |host| vec![host]);
             let until = seen.until.as_ref().map(ToString::to_string);
             // a change on another host may fix this: a server started there can become the leader here
-            let afar = || self.decided_afar().filter(|_| judgement.others);
+            let afar = || if judgement.others { self.decided_afar() } else { None };
             let changed = || match asked {
                 Asked::Judge(JudgeKind::Require) => self.likely_decided_by(guard, &hosts).or_else(afar),
                 _ => self.decided_by(hosts.iter().copied(), judgement.observes).or_else(afar),
@@ -207,7 +207,9 @@ impl Check<'_> {
                 let error = reading.as_ref()?.value.as_ref().err().filter(|error| error.waits_for().is_none())?;
                 Some(self.run.guards().surface(self.at, step).failure(&probes[*name], error, host).prefixed(name))
             });
-            if let Some(why) = failure.filter(|_| on_failure(step) == Some(OnFailure::Continue)) {
+            if let Some(why) = failure
+                && on_failure(step) == Some(OnFailure::Continue)
+            {
                 self.go_on_after(step, placement, &why).await?;
                 continue;
             }

@@ -103,8 +103,10 @@ impl Check<'_> {
                         Some(until) => {
                             // readers of an inspection wait for the step that it waits for
                             let is_passed_on = action.inspection().is_some() || !action.needs_link();
-                            for name in action.outputs().into_iter().filter(|_| is_passed_on) {
-                                self.at.scope.output(id, host, name, &Value::unknown(until.clone()));
+                            if is_passed_on {
+                                for name in action.outputs() {
+                                    self.at.scope.output(id, host, name, &Value::unknown(until.clone()));
+                                }
                             }
                             Forecast::UnknownUntil { step: until.to_string(), reason: reason.text }
                         }
@@ -147,22 +149,30 @@ impl Check<'_> {
         let InspectionOutcome { outcome: said, evidence, .. } =
             found.inspect_err(|_| self.at.scope.foresee(&step.id.value, place.unwrap_or_default()))?;
         self.run.note_untested(step, &said.untested).await?;
-        for (host, answers) in evidence.into_iter().filter(|_| self.dry.whole_values) {
-            let what = self.run.redactor().redact(format!("answers = {answers}"));
-            self.foresee(step, Some(&Placement::at(host)), Forecast::Known { what }).await?;
+        if self.dry.whole_values {
+            for (host, answers) in evidence {
+                let what = self.run.redactor().redact(format!("answers = {answers}"));
+                self.foresee(step, Some(&Placement::at(host)), Forecast::Known { what }).await?;
+            }
         }
         // the check of a recovery shows the settings that it would go by
         let is_recovery = inspect.again.is_none() && inspect.way.as_ref().is_some_and(|way| way != "settings");
-        let note = said.outputs.get("overview").and_then(|text| text.as_str()).filter(|_| is_recovery).map(Into::into);
+        let note = if is_recovery {
+            said.outputs.get("overview").and_then(|text| text.as_str()).map(Into::into)
+        } else {
+            None
+        };
         Ok(Ok(ControllerOutcome { note, ..said }))
     }
 
     pub(super) async fn check_gate(&self, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let opened = self.run.guards().done_on_all(self.at, step, hosts).await?;
         // the outage may bring the choices that a healthy host lacks
-        let open = gate
-            .without_empty_values(&HostValues::new(&self.at.scope, None, None))
-            .filter(|_| self.is_outage_imagined());
+        let open = if self.is_outage_imagined() {
+            gate.without_empty_values(&HostValues::new(&self.at.scope, None, None))
+        } else {
+            None
+        };
         let question =
             self.run.gates().question(self.at, open.as_ref().unwrap_or(gate), step, hosts, PlaceholderPolicy::Anywhere);
         let question = question.map_err(|why| super::stop(why.to_string()))?;

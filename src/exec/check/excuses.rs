@@ -80,7 +80,9 @@ impl Check<'_> {
 
     /// Names the earlier command that could remove an obstacle without a sign.
     pub(super) fn with_provides_hint(&self, mut why: Reason<String>, command: Option<&str>) -> Reason<String> {
-        if let Some(step) = command.filter(|_| self.takes_hints()) {
+        if let Some(step) = command
+            && self.takes_hints()
+        {
             why.text = format!("{}; if `{step}` supplies that, name it there under `provides`", why.text);
         }
         why

@@ -98,7 +98,7 @@ impl Foresight {
     fn spared_by(&self, step: &str, reason: &Reason) -> Option<String> {
         let is_of_today = reason.unreachable.is_empty() && reason.code.is_some_and(|code| OF_TODAY.contains(&code));
         let end = self.ends.iter().find(|(_, user)| user.as_ref().is_none_or(|user| is_within(step, user)));
-        end.filter(|_| is_of_today).map(|(id, _)| id.clone())
+        if is_of_today { end.map(|(id, _)| id.clone()) } else { None }
     }
 
     /// Returns the step that decides the unknown `when` of `step` or of a group around it.

@@ -65,7 +65,7 @@ impl Check<'_> {
         let (walked, is_real) = self.run.log.with_state(|state| (walked(state), self.is_real_outage(state)));
         let today = |one: &PlacedStep<'_>| {
             let of = |host: &str| walked.get(&(one.step.path.clone(), host.to_owned())).copied();
-            of(&one.placement.subject).or_else(|| of("").filter(|_| !one.step.changes_hosts()))
+            of(&one.placement.subject).or_else(|| if one.step.changes_hosts() { None } else { of("") })
         };
         let mut all = plan::in_outage(&book.steps, &self.at.scope, &self.dry.rehearsed);
         // in a real outage, the walk has met the steps that count

@@ -214,7 +214,10 @@ impl Engine {
     /// Closes the duties of a run that later runs have replaced. Those do it when they end, but they may have been killed, and
     /// they do not know the locks of a run that an earlier version began.
     pub async fn close_replaced(&self, plan: &Arc<Plan>, run: StoredRun) -> Result<StoredRun, EngineError> {
-        let Some(locks) = runbook::recorded(plan).filter(|_| !run.state.header().drill) else { return Ok(run) };
+        if run.state.header().drill {
+            return Ok(run);
+        }
+        let Some(locks) = runbook::recorded(plan) else { return Ok(run) };
         let process = self.resumed(RunTakeover::DUTY, None, &Redactor::default());
         if replacement::update(&self.journal, &run.id, &locks, process).await? {
             return Ok(StoredRun::read(&self.journal, run.id).await?);
@@ -320,7 +323,7 @@ impl Engine {
             drill,
             approvers,
             diagnosis,
-            locks: lock.as_ref().filter(|_| !drill).and_then(|_| runbook::recorded(&plan)),
+            locks: if drill { None } else { lock.as_ref().and_then(|_| runbook::recorded(&plan)) },
         };
         let successor = self.successor(&opened);
         let log = self.journal.with(redactor).begin(opened, &plan.stored).await?;

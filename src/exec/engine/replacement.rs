@@ -37,7 +37,7 @@ impl Successor {
 
 /// The locks of a run that may replace duties. Dry runs and drills record none.
 pub(super) fn locks_of_recovery(run: &RunHeader) -> Option<&HeldLocks> {
-    run.locks.as_ref().filter(|_| run.risk == RiskLevel::Destructive.word())
+    if run.risk == RiskLevel::Destructive.word() { run.locks.as_ref() } else { None }
 }
 
 /// Closes the duties of a run that are replaced, and opens those that are no longer. Returns whether there were any.

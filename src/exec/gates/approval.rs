@@ -212,7 +212,7 @@ impl Poll<'_> {
 
     /// Returns why a ballot does not count. An approver may still refuse after approving.
     fn objection(&self, state: &RunState, person: &AuthenticatedUser, ballot: &Ballot) -> Option<VoteError> {
-        let barred = || self.cannot_approve(state, person).filter(|_| ballot.approved);
+        let barred = || if ballot.approved { self.cannot_approve(state, person) } else { None };
         Ballot::check_reason(&ballot.reason).err().or_else(barred)
     }
 

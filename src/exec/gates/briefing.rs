@@ -37,7 +37,9 @@ impl GateBriefing {
         log: &RunLog,
     ) -> Self {
         let (scope, state, plan) = (at.scope.clone(), log.state(), at.scope.plan());
-        if let Some(answer) = answer.filter(|_| !gate.sensitive) {
+        if let Some(answer) = answer
+            && !gate.sensitive
+        {
             for place in hosts.iter().map(String::as_str).chain([""]) {
                 scope.output(&gate.id.value, place, ANSWER, answer);
             }

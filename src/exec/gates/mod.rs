@@ -103,7 +103,8 @@ impl Gates<'_> {
         hosts: &[String],
     ) -> Result<StepSuccess, Halt> {
         let done = self.guards.done_on_all(at, step, hosts).await?;
-        let required = self.required().filter(|_| matches!(gate.wants, GateInput::Consent(_)) && done.is_none());
+        let required =
+            if matches!(gate.wants, GateInput::Consent(_)) && done.is_none() { self.required() } else { None };
         if let Some(judgements) = &done {
             self.guards.write_judgements(&step.path, judgements).await?;
             if gate.approvers.is_none() {
@@ -289,7 +290,7 @@ impl Gates<'_> {
         due.brief = gate.and_then(|gate| briefing::question(at, gate, self.log));
         due.sensitive = step.sensitive && matches!(question.expects, ExpectedAnswer::Answer { .. });
         // the journal does not store sensitive answers
-        let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
+        let before = if step.sensitive { None } else { self.memory.and_then(|memory| memory.answered(at, step, &due)) };
         let skipper = |by: &str, text: &str| {
             (matches!(question.expects, ExpectedAnswer::Deed { skip: true }) && text == ExpectedAnswer::SKIP)
                 .then(|| by.to_owned())

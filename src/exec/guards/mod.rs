@@ -103,7 +103,7 @@ impl<'a> Guards<'a> {
             } else if !hosts.is_empty() && guard.is_of_each_host() {
                 hosts.iter().map(at).collect()
             } else {
-                vec![hosts.first().filter(|_| hosts.len() == 1).and_then(at)]
+                vec![if hosts.len() == 1 { hosts.first().and_then(at) } else { None }]
             };
             placements.into_iter().map(move |placement| (guard, placement))
         });
@@ -117,8 +117,10 @@ impl<'a> Guards<'a> {
                 tokio::time::sleep_until(next.min(deadline)).await;
                 judged = guard::judge(guard, surface, placement.as_ref()).await;
             }
-            for seen in judged.seen.iter_mut().filter(|_| !step.sensitive) {
-                with_evidence(at, guard, seen, placement.as_ref().map(|placement| placement.subject.as_str()));
+            if !step.sensitive {
+                for seen in judged.seen.iter_mut() {
+                    with_evidence(at, guard, seen, placement.as_ref().map(|placement| placement.subject.as_str()));
+                }
             }
             if matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _)) {
                 self.mark_unanswered(at, guard, &mut judged);
@@ -133,9 +135,11 @@ impl<'a> Guards<'a> {
         });
         let asked = join_all(asked);
         let mut judgements = self.cancel.unless_stopped(asked).await?;
-        for judgement in judgements.iter_mut().filter(|_| step.sensitive) {
-            judgement.subject.clone_from(&judgement.guard);
-            judgement.seen.iter_mut().for_each(|seen| seen.what = not_shown(seen.brief.as_deref()).into());
+        if step.sensitive {
+            for judgement in judgements.iter_mut() {
+                judgement.subject.clone_from(&judgement.guard);
+                judgement.seen.iter_mut().for_each(|seen| seen.what = not_shown(seen.brief.as_deref()).into());
+            }
         }
         Ok(judgements)
     }
@@ -163,7 +167,7 @@ impl<'a> Guards<'a> {
                     },
                     seen: said,
                     values,
-                    message: judgement.message.as_deref().filter(|_| seen.speaks()).map(redact),
+                    message: if seen.speaks() { judgement.message.as_deref().map(redact) } else { None },
                     silent: std::mem::take(&mut silent),
                     reads: self.log.redactor().redact_json(seen.reads.clone()),
                     asked: seen.asked.as_deref().map(redact),
@@ -186,8 +190,8 @@ impl<'a> Guards<'a> {
         self.note_silent(&judgements);
         let Some(why) = failures(&judgements, unmet_code(step), self.clock.now()) else { return Ok(()) };
         let mut stop = RunStop::of(StopKind::Refused, why).on(against(&judgements));
-        if let Some((sick, others)) =
-            partial::split(&judgements).filter(|_| unmet_code(step) == ReasonCode::SymptomAbsent)
+        if let Some((sick, others)) = partial::split(&judgements)
+            && unmet_code(step) == ReasonCode::SymptomAbsent
         {
             stop.reason.text = format!("the symptom is present only on {} ({})", sick.join(", "), stop.reason.text);
             stop = stop

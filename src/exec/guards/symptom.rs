@@ -54,7 +54,8 @@ impl Guards<'_> {
         }
         judged.verdict = judged.seen.iter().map(|seen| seen.verdict).max().unwrap_or(judged.verdict);
         // the author's message may hint at the cause
-        if let Some(message) = judged.message.as_deref().filter(|_| judged.verdict == GuardTruth::Unknown)
+        if let Some(message) = judged.message.as_deref()
+            && judged.verdict == GuardTruth::Unknown
             && let Some(last) = judged.seen.iter_mut().rfind(|seen| seen.unheard)
         {
             last.what = ObservationText::Said(format!("{}; or else: {}", last.what, message.trim()));

@@ -95,7 +95,9 @@ impl HostLocks<'_> {
         // two inventories may name and order the hosts differently
         let key =
             |link: &&dyn Link| (link.facts().machine_id.clone(), link.facts().boot_id.clone(), link.host().to_owned());
-        if let Some(first) = links.iter().copied().min_by_key(key).filter(|_| self.is_shared()) {
+        if let Some(first) = links.iter().copied().min_by_key(key)
+            && self.is_shared()
+        {
             links.retain(|link| link.host() != first.host());
             let answer = first.lock(ticket).await;
             if matches!(answer, Ok(LockResult::Held(_))) {

@@ -98,7 +98,7 @@ impl UnfinishedRun {
     pub fn parse(kept: &RunRecord) -> Self {
         let record: Self = serde_json::from_str(&kept.text).unwrap_or_default();
         // an earlier version has nothing to inherit, and closes no record when it takes over
-        let taken = kept.successor.as_ref().filter(|_| record.owner.is_none());
+        let taken = if record.owner.is_none() { kept.successor.as_ref() } else { None };
         Self { closed: record.closed.or(taken.map(|run| format!("run {run} has taken over"))), ..record }
     }
 

@@ -42,7 +42,7 @@ impl<'a> Ending<'a> {
         let HookDuties { state, host, .. } = *duties;
         let is_it = |duty: &Duty| duty.step == pause.path && duty.host == host;
         let (is_asked, is_due) = (self.asked.iter().any(is_it), duties.is_open(HookMoment::Lift));
-        let hold = self.held.get(host).copied().filter(|_| pause.hosts.is_some() && !is_asked && !is_due);
+        let hold = if pause.hosts.is_some() && !is_asked && !is_due { self.held.get(host).copied() } else { None };
         let other = self.others.iter().find(|other| is_it(&other.duty) && !other.is_back && !is_asked);
         if !is_due && !duties.is_open(HookMoment::Pause) {
             // a silent host gets its pause with its fence
@@ -167,7 +167,11 @@ impl Run {
             let why = match ending.fate(pause, &duties) {
                 Some(Fate::Stays(hold)) => {
                     events.extend(duties.keep());
-                    Some(hold.words().to_owned()).filter(|_| is_meant && holds::was_paused(&state, pause, host))
+                    if is_meant && holds::was_paused(&state, pause, host) {
+                        Some(hold.words().to_owned())
+                    } else {
+                        None
+                    }
                 }
                 Some(Fate::LeftTo(run)) => {
                     events.extend(duties.end(&format!("left to run {run}")));

@@ -114,7 +114,10 @@ impl PredictedChanges {
             let may_start =
                 |change: &&PredictedChange| change.makes.thing == own.thing || change.makes.may_start_services();
             let last = self.on(host).find(may_start).filter(is_sure)?;
-            let name = own.service_name().filter(|_| last.makes.brings == MayCreate::Nothing)?;
+            if last.makes.brings != MayCreate::Nothing {
+                return None;
+            }
+            let name = own.service_name()?;
             format!("{name} cannot be reloaded: `{}` has stopped it", last.step)
         } else {
             let path = own.needs.as_deref()?;

@@ -81,7 +81,9 @@ pub(crate) fn lacks<'a>(
         if let Some(why) = of.unsendable.clone() {
             found(why, None, EarlierRemedy::No);
         }
-        if let Some(why) = before.removal(on, &own, &of.only_if).filter(|_| of.is_own()) {
+        if let Some(why) = before.removal(on, &own, &of.only_if)
+            && of.is_own()
+        {
             found(why, None, EarlierRemedy::No);
         } else if let Some(Prediction::Blocked(why, missing)) = answers.verdicts.remove(&n) {
             let at = if let EffectReach::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };

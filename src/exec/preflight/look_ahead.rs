@@ -132,7 +132,8 @@ impl Preflight<'_> {
         steps.retain(|step| before_end.contains(&step.path.as_str()));
         let of = |step: &Step| {
             let scope = scope.around(&step.path);
-            let why = scope.unasked(step).or_else(|| scope.nobody_inside(step).filter(|_| step.hosts.is_none()))?;
+            let why =
+                scope.unasked(step).or_else(|| if step.hosts.is_none() { scope.nobody_inside(step) } else { None })?;
             Some(Reason::new(ReasonCode::GuardUnknown, why).prefixed(&step.path))
         };
         steps.into_iter().filter(|step| !self.is_over(at, step)).filter_map(of).collect()

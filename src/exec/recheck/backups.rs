@@ -207,7 +207,7 @@ impl<'a> Recheck<'a> {
             let (before, after) = self.companions(backup);
             for step in before.into_iter().chain([backup]).chain(after) {
                 self.unless_cancelled().await?;
-                let only = Some(&hosts[..]).filter(|_| step.path == backup.path);
+                let only = if step.path == backup.path { Some(&hosts[..]) } else { None };
                 self.repeat(step, only, count).await.map_err(|halt| self.not_saved(backup, halt))?;
             }
             let keys = |copies: &[OldCopy]| copies.iter().map(|copy| copy.unit.start.key).collect::<Vec<_>>();

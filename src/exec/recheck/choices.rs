@@ -31,7 +31,7 @@ impl<'a> Recheck<'a> {
         let hosts = self.hosts.iter().filter(|host| ground.hosts.contains(host)).map(|host| Some(host.as_str()));
         let hosts: Vec<Option<&str>> = if step.hosts.is_some() { hosts.collect() } else { vec![None] };
         let listed = CurrentItems::of(step, &ground.hosts, &now.scope).ok().flatten().unwrap_or_default();
-        let first = self.at.scope.index().filter(|_| step.flow.for_each.is_some());
+        let first = if step.flow.for_each.is_some() { self.at.scope.index() } else { None };
         let coming = first.into_iter().flat_map(|first| first..);
         let coming: Vec<CurrentItems> =
             coming.map_while(|index| self.run.progress.loops.items_of(step, Some(index))).collect();

@@ -144,7 +144,10 @@ impl<'a> Recheck<'a> {
                 Some(StepOutcome::Skipped { code: SkipReason::ByOperator, .. }) => false,
                 _ => is_condition || step.changes_hosts() || has_passed(opening),
             };
-            let opening = opening(state, self.at, step).filter(counts).filter(|_| run.skips.reason(step).is_none())?;
+            if run.skips.reason(step).is_some() {
+                return None;
+            }
+            let opening = opening(state, self.at, step).filter(counts)?;
             let has_left = |host: &String| state.left().iter().any(|left| left.host == *host);
             Some((opening.hosts.iter().filter(|host| !has_left(host)).cloned().collect(), opening.pass.clone()))
         })?;

@@ -164,8 +164,11 @@ impl<'a> Recheck<'a> {
             is_live(guard) && self.names_in_still(step, ground.step) && self.run.log.with_state(has_acted)
         };
         let still = self.all[..self.position(&self.step.path)].iter().filter(has_asked).map(|step| step.path.clone());
-        let gate =
-            self.run.progress.gaps.judged_before(&ground.step.path).filter(|_| is_live(guard) || !ground.inspects());
+        let gate = if is_live(guard) || !ground.inspects() {
+            self.run.progress.gaps.judged_before(&ground.step.path)
+        } else {
+            None
+        };
         let judged = still.chain(gate).chain([first.path.clone()]);
         self.changes(judged.map(|path| self.position(&path)).max().unwrap_or_default(), &ground.pass)
     }

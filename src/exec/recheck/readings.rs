@@ -65,7 +65,8 @@ impl Recheck<'_> {
     /// The hosts for which an earlier step runs at this place; `None` stands for a step without hosts.
     fn places(&self, at: &WalkPosition, step: &Step) -> Vec<Option<String>> {
         let opened = self.run.log.with_state(|state| Some(opening(state, self.at, step)?.hosts.clone()));
-        let all = match opened.filter(|_| self.run.skips.reason(step).is_none()) {
+        let all = if self.run.skips.reason(step).is_none() { opened } else { None };
+        let all = match all {
             None => Vec::new(),
             Some(_) if step.hosts.is_none() => vec![None],
             Some(hosts) => hosts.into_iter().map(Some).collect(),
@@ -114,7 +115,9 @@ impl Recheck<'_> {
             let at = ground.at.with(all.around(&step.path));
             let is_aged = ground.aged.iter().any(|aged| aged.path == step.path);
             match &step.body {
-                _ if let Some(read) = gaps.reading(&step.path).filter(|_| is_aged) => {
+                _ if let Some(read) = gaps.reading(&step.path)
+                    && is_aged =>
+                {
                     at.scope.adopt(&read, &step.id.value);
                     is_renewed = true;
                 }

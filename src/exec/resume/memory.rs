@@ -89,8 +89,10 @@ impl ResumeMemory {
 
     /// Returns the operator's earlier decision after a failure, unless failed steps are retried.
     pub(crate) fn decided(&self, due: &RecordedQuestion) -> Option<&str> {
-        let asked =
-            self.state.questions().iter().rfind(|asked| asked.is_same(due)).filter(|_| !self.again.retry_failed)?;
+        if self.again.retry_failed {
+            return None;
+        }
+        let asked = self.state.questions().iter().rfind(|asked| asked.is_same(due))?;
         asked.accepted().map(|(_, text)| text)
     }
 
@@ -230,7 +232,7 @@ impl ResumeMemory {
 
     /// Returns who has answered a question in this pass, and what. A step with `for_each` asks again for each item.
     pub(crate) fn answered(&self, at: &WalkPosition, step: &Step, due: &RecordedQuestion) -> Option<(&str, &str)> {
-        self.said(at, due).filter(|_| step.flow.for_each.is_none())
+        if step.flow.for_each.is_none() { self.said(at, due) } else { None }
     }
 
     /// Returns the author and text of the accepted answer, for a question that identifies its item.
@@ -250,7 +252,10 @@ impl ResumeMemory {
         // a failed pick is evaluated again
         let open = opening.outcome.is_none() && step.flow.for_each.is_none();
         let name = at.scope.qualified(name);
-        opening.picked.iter().filter(|_| open).find(|(of, _)| *of == name).map(|(_, hosts)| hosts.clone())
+        if !open {
+            return None;
+        }
+        opening.picked.iter().find(|(of, _)| *of == name).map(|(_, hosts)| hosts.clone())
     }
 
     /// Whether the journal already has this log match.

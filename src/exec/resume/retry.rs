@@ -40,7 +40,10 @@ impl Run {
         by_host: bool,
     ) -> WalkPosition {
         let undoes = matches!(on_failure, Some(OnFailure::Undo | OnFailure::Ask));
-        let Some(ResumeMemory { state, again }) = self.memory.as_ref().filter(|_| undoes) else { return at.same() };
+        if !undoes {
+            return at.same();
+        }
+        let Some(ResumeMemory { state, again }) = self.memory.as_ref() else { return at.same() };
         if !again.goes_on() && has_to_retry(state) {
             return at.same();
         }
@@ -99,7 +102,8 @@ impl<'a> Undone<'a> {
 
     /// Whether a host was undone after the run had started so many units.
     fn is_after(&self, host: Option<&str>, units: usize) -> bool {
-        let last = host.filter(|_| self.by_host).map_or_else(|| self.at.values().max(), |host| self.at.get(host));
+        let last = if self.by_host { host } else { None };
+        let last = last.map_or_else(|| self.at.values().max(), |host| self.at.get(host));
         last.is_some_and(|last| units <= *last)
     }
 

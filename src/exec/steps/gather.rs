@@ -190,8 +190,8 @@ impl StepFleet<'_> {
         let of_item = |item: &Value| {
             format!("{name} for {}", clip(&item.to_text().unwrap_or_else(|| item.to_json().to_string())))
         };
-        let title = title.or_else(|| item.filter(|_| probe.in_look).map(of_item));
-        ProbeReading { value, heard: heard.filter(|_| self.step.show), title, trouble, is_private }
+        let title = title.or_else(|| if probe.in_look { item.map(of_item) } else { None });
+        ProbeReading { value, heard: if self.step.show { heard } else { None }, title, trouble, is_private }
     }
 
     fn value(&self, name: &str, probe: &Probe, host: &str, found: ProbeResult) -> Result<Value, ProbeError> {

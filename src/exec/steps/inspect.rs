@@ -73,12 +73,14 @@ impl InspectionArguments {
                 // a default may be made of what this step finds
                 vars.insert(name.clone(), if var.default.is_some() { value.unwrap_or_default() } else { value? });
             }
-            for name in BackupVars::vars(inspect.system.name()).into_iter().filter(|_| inspect.risks) {
-                let written =
-                    at.scope.plan().inventory.host_or_controller(host).and_then(|host| host.vars.value(&name));
-                let value = written.map(|tree| Value::as_written(&tree).to_json()).unwrap_or_default();
-                // a template is not worked out, so it gets a value that counts as a mistake
-                vars.insert(name, if value.to_string().contains("{{") { false.into() } else { value });
+            if inspect.risks {
+                for name in BackupVars::vars(inspect.system.name()) {
+                    let written =
+                        at.scope.plan().inventory.host_or_controller(host).and_then(|host| host.vars.value(&name));
+                    let value = written.map(|tree| Value::as_written(&tree).to_json()).unwrap_or_default();
+                    // a template is not worked out, so it gets a value that counts as a mistake
+                    vars.insert(name, if value.to_string().contains("{{") { false.into() } else { value });
+                }
             }
             hosts.insert(host.to_owned(), vars.into());
         }
@@ -123,7 +125,10 @@ impl Run {
         let group = groups.min_by_key(|group| (!is_usual(group), group.hosts.len()));
         let mut others = Vec::new();
         for name in group.map_or(&[][..], |group| &group.hosts) {
-            let Some(host) = inventory.host(name).filter(|_| !servers.contains_key(name.as_str())) else { continue };
+            if servers.contains_key(name.as_str()) {
+                continue;
+            }
+            let Some(host) = inventory.host(name) else { continue };
             others.push(async move {
                 let found = self.hosts.destination(Some(host)).await.names().await;
                 (name.to_string(), [host.names(), found].concat())

@@ -25,7 +25,9 @@ const WIDTH: usize = 400;
 
 /// Records the diff and the output of an action on a host.
 pub(crate) async fn printed(log: &RunLog, step: &Step, host: &str, printed: &ActionOutput) -> Result<(), JournalError> {
-    if let Some((path, diff)) = printed.diff.as_ref().filter(|_| !step.sensitive) {
+    if let Some((path, diff)) = printed.diff.as_ref()
+        && !step.sensitive
+    {
         log.write([note(log, step, ShownOrigin { diff: true, ..origin(log, host, path) }, diff).await?]).await?;
     }
     for (name, bytes) in [("stdout", &printed.stdout), ("stderr", &printed.stderr)] {

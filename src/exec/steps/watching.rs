@@ -192,7 +192,7 @@ impl Run {
         link: &dyn Link,
         from: &Log,
     ) -> Result<Result<LogCursor, CursorError>, JournalError> {
-        let memory = self.memory.as_ref().filter(|_| self.changed_by(at, step, watch, host).is_none());
+        let memory = if self.changed_by(at, step, watch, host).is_none() { self.memory.as_ref() } else { None };
         let before = memory.and_then(|memory| memory.state.noted_log(&step.path, &at.pass, host));
         if let Some(before) = before {
             return Ok(serde_json::from_value(before.as_value().clone()).map_err(CursorError::Stored));

@@ -34,7 +34,7 @@ impl UndoBatch<'_> {
 
     /// Its action as the undo carries it out.
     pub(super) fn for_undo(&self, action: Box<dyn PreparedAction>) -> Box<dyn PreparedAction> {
-        action.with_repeat().filter(|_| self.repeats()).unwrap_or(action)
+        if self.repeats() { action.with_repeat().unwrap_or(action) } else { action }
     }
 
     /// The place with the results of the batch in which its units ran, if that is one batch.
@@ -70,7 +70,9 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
         leaves(steps).into_iter().flat_map(|step| parts(state, step, only, undone)).collect();
     let newest = |part: &Part<'_>| part.keys.iter().filter_map(|key| order.get(key).copied()).max();
     let restored = if undone { Vec::new() } else { restored(state, steps, only) };
-    parts.extend(outdated(state, steps, only, (&parts, &restored), &order).into_iter().filter(|_| !undone));
+    if !undone {
+        parts.extend(outdated(state, steps, only, (&parts, &restored), &order).into_iter());
+    }
     parts.sort_by_cached_key(|part| std::cmp::Reverse(newest(part)));
     let mut backs: Vec<UndoBatch<'a>> = Vec::new();
     for (Part { step, item, placement, keys }, follows_files) in behind_files(state, parts, &restored, &order) {
@@ -230,7 +232,10 @@ impl Part<'_> {
 
     /// The name of the service that it manages: the first word of its summary.
     fn service<'s>(&self, state: &'s RunState) -> Option<&'s str> {
-        let unit = state.unit(self.keys.first()?).filter(|_| self.step.body.key() == "service")?;
+        let unit = state.unit(self.keys.first()?)?;
+        if self.step.body.key() != "service" {
+            return None;
+        }
         unit.start.summary.as_str().split(' ').next()
     }
 

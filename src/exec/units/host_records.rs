@@ -151,7 +151,10 @@ impl Units<'_> {
 
     /// The boot IDs of attempts that must not run twice. After a reboot the host may have lost their records.
     pub(crate) fn boots(&self, action: &dyn Action, attempts: &[Attempt]) -> Vec<Option<String>> {
-        attempts.iter().map(|attempt| self.boot(attempt).filter(|_| action.effect() == RerunEffect::Once)).collect()
+        attempts
+            .iter()
+            .map(|attempt| if action.effect() == RerunEffect::Once { self.boot(attempt) } else { None })
+            .collect()
     }
 
     /// The host's record of an attempt, if the host can be asked.

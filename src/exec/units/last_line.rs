@@ -21,7 +21,10 @@ impl Units<'_> {
     /// Keeps the last lines of a unit up to date, until it is dropped.
     pub(crate) async fn read_last_lines(&self, step: &Step, host: &str, key: &UnitKey) -> Infallible {
         let activity = self.log.activity();
-        if let Some(link) = self.hosts.link(host).filter(|_| !step.sensitive && !activity.is_closed()) {
+        if let Some(link) = self.hosts.link(host)
+            && !step.sensitive
+            && !activity.is_closed()
+        {
             let (_reader, mut known) = (self.hosts.readers.acquire().await, OutputTail::default());
             loop {
                 tokio::time::sleep(EVERY).await;

@@ -246,7 +246,10 @@ impl Units<'_> {
     /// Returns the outcome that stands if an earlier process ended the attempt and no retry was requested.
     fn earlier_decision(&self, at: &WalkPosition, first: &Unit, attempt: u32) -> Option<ResumeDecision> {
         // a hook runs anew each time
-        let ResumeMemory { state, again } = self.memory.filter(|_| !refloat_base::hooks::is_hook(&first.step))?;
+        if refloat_base::hooks::is_hook(&first.step) {
+            return None;
+        }
+        let ResumeMemory { state, again } = self.memory?;
         let unit = state.unit(&Unit { attempt, ..first.clone() }.key())?;
         let outcome = &unit.end.as_ref()?.outcome;
         match outcome {

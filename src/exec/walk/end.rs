@@ -44,7 +44,9 @@ impl ReachedEnd {
 
     /// Takes over the end of a used runbook, if that is a hand-over.
     pub(crate) fn inherit(&self, inner: &Self) {
-        if let Some(step) = inner.step().filter(|_| inner.is_hand_over()) {
+        if let Some(step) = inner.step()
+            && inner.is_hand_over()
+        {
             self.reach(step, RunEnding::HandedOver);
         }
     }
@@ -52,7 +54,9 @@ impl ReachedEnd {
     /// Restores an end from an earlier process.
     pub(crate) fn replay(&self, step: &Step, opening: &StepOpening) {
         let has_ended = opening.outcome == Some(refloat_event::StepOutcome::Ok);
-        if let Some(ending) = step.ending().filter(|_| has_ended) {
+        if let Some(ending) = step.ending()
+            && has_ended
+        {
             self.reach(&step.path, ending);
         }
     }
@@ -90,7 +94,9 @@ impl Run {
 
     /// Adds the message of a hand-over to a stop that keeps the run from ending as one.
     pub(super) fn with_hand_over(&self, at: &WalkPosition, mut stop: RunStop) -> RunStop {
-        if let Some(step) = at.end.step().filter(|_| at.end.is_hand_over()) {
+        if let Some(step) = at.end.step()
+            && at.end.is_hand_over()
+        {
             let said = self.log.with_state(message).concat();
             stop.reason.text = format!("{}; the run was to be handed over at `{step}`: {said}", stop.reason.text);
         }

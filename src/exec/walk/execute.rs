@@ -152,7 +152,8 @@ impl Run {
         // as in a part, a per-host output is a map by host name, or the bare value for a single host
         let (own, hosts) = (outputs_of_hosts(book), at.scope.static_targets().get(HOSTS));
         let outputs = book.outputs.iter().map(|(name, expression)| {
-            let value = match hosts.filter(|_| own.contains(&name.as_str())).map(Vec::as_slice) {
+            let value = if own.contains(&name.as_str()) { hosts.map(Vec::as_slice) } else { None };
+            let value = match value {
                 None => of(expression, None),
                 Some([one]) => of(expression, Some(one.as_str())),
                 Some(hosts) => {

@@ -82,7 +82,7 @@ impl Run {
         let here = |halt: Halt| (step.path.clone(), halt);
         self.remember_symptom(at, step);
         let picked_later = self.driver.picked_later(at, step).is_some();
-        let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.scope.subjects(hosts));
+        let hosts = if picked_later { None } else { step.hosts.as_ref().map(|hosts| at.scope.subjects(hosts)) };
         let unresolved = hosts.as_ref().and_then(|hosts| Some(hosts.as_ref().err()?.message.clone()));
         let mut hosts = hosts.and_then(Result::ok).unwrap_or_default();
         let has_batch_failed = at.has_batch_failed();
@@ -123,8 +123,10 @@ impl Run {
         // the outputs of a part are the same for every host
         let own = if matches!(step.body, StepBody::Use(_)) { Vec::new() } else { hosts.clone() };
         at.scope.open(&step.id.value, &own);
-        for host in own.iter().filter(|_| at.late) {
-            outputs::regain(at, step, host);
+        if at.late {
+            for host in own.iter() {
+                outputs::regain(at, step, host);
+            }
         }
         let begun = if cut_off.is_none() { self.driver.begin(self, at, step).await } else { Ok(()) };
         let ended = match (begun, cut_off.or_else(|| self.skips.reason(step)), lists) {

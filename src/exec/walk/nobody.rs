@@ -22,7 +22,7 @@ pub(super) fn require_named(at: &WalkPosition, step: &Step, hosts: &[String]) ->
         let stop = RunStop::of(StopKind::Refused, Reason::new(ReasonCode::NoHosts, why).about(&step.path));
         return Err(stop.next(how_to_skip(&at.scope.run().id, &[&step.path])));
     }
-    refuse(step, at.scope.nobody_named(step).filter(|_| step.hosts.is_none() || !hosts.is_empty()))
+    refuse(step, if step.hosts.is_none() || !hosts.is_empty() { at.scope.nobody_named(step) } else { None })
 }
 
 pub(crate) fn how_to_skip(run: &str, steps: &[&str]) -> String {
@@ -84,8 +84,10 @@ impl Run {
                     .filter(|hosts| at.scope.around(&step.path).nobody(hosts).is_some())
                     .map(refloat_inventory::Selector::text)
             };
-            let (step, hosts) =
-                steps.into_iter().find_map(|step| Some((step, vacant(step)?))).filter(|_| !has_worked)?;
+            if has_worked {
+                return None;
+            }
+            let (step, hosts) = steps.into_iter().find_map(|step| Some((step, vacant(step)?)))?;
             let why = format!("no host was reached: `{hosts}` has none; check the inventory");
             return Some((step, RunStop::new(StopKind::Refused, ReasonCode::NoHosts, why)));
         }
@@ -93,9 +95,10 @@ impl Run {
         let acts_here = |step: &Step| {
             step.changes_hosts() && step.hosts.as_ref().is_some_and(|on| on.single_name() == Some(HostName::CONTROLLER))
         };
-        let step = steps
-            .first()
-            .filter(|_| !has_worked && !is_owed && !self.plan.runbook.all_steps().into_iter().any(acts_here))?;
+        let step = steps.first()?;
+        if has_worked || is_owed || self.plan.runbook.all_steps().into_iter().any(acts_here) {
+            return None;
+        }
         let why = Reason::new(
             ReasonCode::Unreachable,
             format!("no host was reached: unreachable: {}", unreachable.join(", ")),

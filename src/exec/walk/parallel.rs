@@ -53,7 +53,8 @@ impl Run {
 
     /// Returns the place of the next step, without the hosts that left in other branches. Fails if the step must not start.
     pub(crate) async fn admit(&self, at: &WalkPosition, step: &Step) -> Result<WalkPosition, RunStop> {
-        if let Some(memory) = self.memory.as_ref().filter(|_| !at.branches.is_empty())
+        if let Some(memory) = self.memory.as_ref()
+            && !at.branches.is_empty()
             && let Some(opening) = memory.taken_up(at, step)
         {
             return Ok(memory.place_again(at, step, opening));

@@ -107,8 +107,10 @@ impl WalkPosition {
     /// The changes from a step on. In a duty, its other hosts have their own turn.
     pub(crate) fn blast_after(&self, scope: &RunScope, step: &Step) -> refloat_view::BlastRadius {
         let mut blast = scope.blast_after(&step.path, self.late);
-        for (_, changed) in blast.stages.iter_mut().filter(|_| self.late) {
-            changed.hosts.retain(|host| self.includes(host));
+        if self.late {
+            for (_, changed) in blast.stages.iter_mut() {
+                changed.hosts.retain(|host| self.includes(host));
+            }
         }
         blast
     }

@@ -160,7 +160,7 @@ impl Run {
         round: &CurrentItems,
     ) -> Result<StepSuccess, HaltedStep> {
         let Looping { step, before, tally, .. } = looping;
-        let hosts: Vec<String> = round.of.keys().filter(|_| step.hosts.is_some()).cloned().collect();
+        let hosts: Vec<String> = if step.hosts.is_some() { round.of.keys().cloned().collect() } else { Vec::new() };
         let left: Vec<String> = self.left_in_round(at, step).into_keys().collect();
         // a host that failed in the round has no recorded end, and needs none unless it is retried
         let ends = round.of.keys().map(|host| (host, before.end(round.index, host)));

@@ -52,7 +52,8 @@ async fn inspect(bolt: &mut BoltTransaction<'_>, path: &str) -> Result<Database,
         let (mut cursor, mut size) = (bucket.backwards(), 0);
         while let Some((id, json)) = bolt.previous(&mut cursor).await? {
             size += json.len();
-            let id = u64::from_str_radix(&String::from_utf8_lossy(&id), 16).ok().filter(|_| size <= MAX_MEMBERS);
+            let id =
+                if size <= MAX_MEMBERS { u64::from_str_radix(&String::from_utf8_lossy(&id), 16).ok() } else { None };
             let (id, member) = id.zip(serde_json::from_slice(&json).ok()).ok_or_else(|| foreign("its members"))?;
             found.members.insert(id, member);
         }

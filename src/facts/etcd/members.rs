@@ -54,10 +54,11 @@ pub(super) fn after<'a>(
     }
     let member = |(id, attributes): (u64, Attributes)| WalMember {
         id: format!("{id:x}"),
-        name: stored
-            .get(&id)
-            .filter(|_| attributes.name.is_empty())
-            .map_or(attributes.name, |stored| stored.name.clone()),
+        name: if attributes.name.is_empty() {
+            stored.get(&id).map_or(attributes.name, |stored| stored.name.clone())
+        } else {
+            attributes.name
+        },
         urls: attributes.urls.unwrap_or_default(),
         learner: attributes.is_learner,
     };

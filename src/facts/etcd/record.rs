@@ -83,7 +83,10 @@ pub(super) fn decode(bytes: &[u8], offset: u64, crc: u32) -> Frame<'_> {
 pub(super) fn entry_at(bytes: &[u8]) -> Option<(usize, (u32, WalPosition))> {
     let (frame, rest) = bytes.split_first_chunk::<8>()?;
     let length = usize::try_from(u64::from_le_bytes(*frame) << 8 >> 8).ok().filter(|length| *length <= 1 << 31)?;
-    let (kind, crc, start) = head(rest, length).filter(|_| *frame == frame_of(length))?;
+    if *frame != frame_of(length) {
+        return None;
+    }
+    let (kind, crc, start) = head(rest, length)?;
     let mut entry = &rest[start..];
     tagged(&mut entry, 0x08);
     let at = WalPosition { term: tagged(&mut entry, 0x10)?, index: tagged(&mut entry, 0x18)? };

@@ -80,7 +80,7 @@ pub(super) fn whole_log(folder: &Folder) -> Result<(), FormatFault> {
 /// Checks what etcd needs to start from a snapshot.
 fn fits_snapshot(folder: &Folder, db: &Database) -> Result<(), FormatFault> {
     let Folder { log, snap_path, .. } = folder;
-    let file = folder.snapshot.as_ref().filter(|_| !log.leaps());
+    let file = if log.leaps() { None } else { folder.snapshot.as_ref() };
     let index = file.map_or(log.snapshot.index, |file| file.at.index);
     if db.busy {
         return Ok(());
@@ -108,7 +108,7 @@ fn is_unbroken(folder: &Folder) -> bool {
 pub(super) fn members(folder: &Folder) -> Option<Vec<WalMember>> {
     let (log, none) = (&folder.log, Members::new());
     let db = folder.db.as_ref().ok();
-    let in_file = folder.snapshot.as_ref().filter(|_| !log.leaps());
+    let in_file = if log.leaps() { None } else { folder.snapshot.as_ref() };
     let in_db = db.filter(|db| !db.members.is_empty() && db.applied >= log.snapshot.index);
     let (base, index) = (in_file.and_then(|file| Some((file.members.as_ref()?, file.at.index))))
         .or_else(|| is_unbroken(folder).then_some((&none, 0)))

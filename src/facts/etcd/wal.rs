@@ -25,7 +25,7 @@ pub(super) struct Segment {
 
 /// The two numbers in a name such as `0000000000000002-000000000000002a.snap`.
 pub(super) fn numbers(name: &str, suffix: &str) -> Option<(u64, u64)> {
-    let number = |hex: &str| u64::from_str_radix(hex, 16).ok().filter(|_| hex.len() == 16);
+    let number = |hex: &str| if hex.len() == 16 { u64::from_str_radix(hex, 16).ok() } else { None };
     let (first, second) = name.strip_suffix(suffix)?.split_once('-')?;
     Some((number(first)?, number(second)?))
 }
@@ -79,7 +79,10 @@ async fn scan_segment(
     log.end = 0;
     // The listed size ends the chase of a member that writes.
     while log.end < size {
-        if let Some(index) = skip_to.filter(|_| log.end > 0 && log.knows_start()) {
+        if let Some(index) = skip_to
+            && log.end > 0
+            && log.knows_start()
+        {
             log.skip_to(index);
             break;
         }

@@ -25,7 +25,8 @@ pub(super) fn decide(look: &Look, state: &State, restarts: usize) -> Option<Last
             let pausing = matches!(state, State::Pausing(_));
             let just_failed = pausing && ending::judge(&log.records, silence(log, Some(since))) == Verdict::Failed;
             if just_failed || restarts >= if failure.is_some() { 1 } else { 2 } {
-                let start = ending::last_start(failure.filter(|_| !just_failed).unwrap_or(&log.records));
+                let start =
+                    ending::last_start(if just_failed { &log.records } else { failure.unwrap_or(&log.records) });
                 let fact = told(Some(true), start, Some("it ends after each start".into()));
                 LastExit { age_seconds: seconds(age), ..fact }
             } else if (0..if failure.is_some() { SETTLED } else { BRIEFLY }).contains(&age) {
@@ -75,7 +76,7 @@ fn ended(look: &Look, log: &Log, end: &End) -> LastExit {
             told(Some(verdict == Verdict::Failed), start, records.last().map(|record| shown(&record.message)))
         }
     };
-    let at = end.at.or(log.written.filter(|_| fact.failed == Some(true)));
+    let at = end.at.or(if fact.failed == Some(true) { log.written } else { None });
     LastExit {
         code: end.code,
         signal: end.signal.clone(),

@@ -75,7 +75,7 @@ impl Look {
         // the kubelet also counts a start that was ordered as a restart
         let ordered = pod.ordered.as_ref().and_then(|at| time::stamp(at, 0));
         self.fields.extend(ordered.map(|(at, _)| ("ordered".to_owned(), (at / 1000).to_string())));
-        let written = self.time("FinishedAt").filter(|_| !pod.is_running);
+        let written = if pod.is_running { None } else { self.time("FinishedAt") };
         // a container that has ended with its node has this reason
         let earlier = time::stamp(&text(&pod.end["startedAt"]), 0).map(|(at, _)| at);
         let starts = earlier.filter(|_| pod.end["reason"] != "Unknown").into_iter().collect();

@@ -84,7 +84,10 @@ impl Record {
 
     /// The exit status, if that is the only field of the record.
     pub fn status(&self) -> Option<u16> {
-        STATUS.captures(&self.message).filter(|_| self.form == Form::Ordinary)?[1].parse().ok()
+        if self.form != Form::Ordinary {
+            return None;
+        }
+        STATUS.captures(&self.message)?[1].parse().ok()
     }
 }
 

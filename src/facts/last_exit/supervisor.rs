@@ -106,8 +106,8 @@ fn systemd(look: &Look) -> Result<State, ReadFailure> {
         _ => return Ok(State::Started(start.map_or(look.now, wall))),
     }
     let status = look.field("ExecMainStatus").parse::<i32>().ok();
-    let code = status.filter(|_| look.field("ExecMainCode") == "1");
-    let signal = status.filter(|_| matches!(look.field("ExecMainCode"), "2" | "3")).map(signal_name);
+    let code = if look.field("ExecMainCode") == "1" { status } else { None };
+    let signal = if matches!(look.field("ExecMainCode"), "2" | "3") { status.map(signal_name) } else { None };
     // a stop makes the unit leave `active` before its process ends
     let left = moment("ActiveExit");
     let stopped = start.is_some() && start <= left && left < exit;

@@ -26,7 +26,7 @@ impl Answer {
     }
 
     pub fn get(&self, part: &str) -> Option<&str> {
-        self.0.get(part).filter(|_| !self.failed(part)).map(String::as_str)
+        if self.failed(part) { None } else { self.0.get(part).map(String::as_str) }
     }
 
     pub fn line(&self, part: &str) -> Option<&str> {

@@ -66,7 +66,9 @@ pub(super) fn servers(answers: &Answers, subject: &LaunchSubject) -> Vec<Launch>
             (launch.running, launch.found) = (None, launch.found.filter(|found| *found));
             launch.fail(ReadFailure("/proc hides the processes of other users: add `sudo: true`".into()));
         }
-        if let Some(error) = unasked.clone().filter(|_| launch.pid.is_none()) {
+        if let Some(error) = unasked.clone()
+            && launch.pid.is_none()
+        {
             launch.found = launch.found.filter(|found| *found);
             launch.fail(error);
         }

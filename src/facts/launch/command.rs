@@ -95,7 +95,9 @@ pub(super) fn unwrap(words: &[String]) -> Option<(Vec<Change>, Vec<String>)> {
             }
         } else if let Some((name, value)) = assignment(word) {
             changes.push(Change::Set(name.into(), value.into()));
-        } else if let Some(meaning) = before.split_off_first().filter(|_| name != "runuser" || !has(&["-u"])) {
+        } else if let Some(meaning) = before.split_off_first()
+            && (name != "runuser" || !has(&["-u"]))
+        {
             changes.push(meaning(word.clone()));
         } else {
             break;

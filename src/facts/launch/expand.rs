@@ -100,7 +100,10 @@ impl Scope {
 
     fn fill(&mut self, mut raw: &str, quoted: bool, splits: bool, words: &mut Words, depth: usize) {
         while !raw.is_empty() {
-            let Some(mut length) = piece(raw, quoted, 0).filter(|_| depth < MAX_DEPTH && self.spend(1)) else {
+            if depth >= MAX_DEPTH || !self.spend(1) {
+                return words.push(&UNRESOLVED.to_string());
+            }
+            let Some(mut length) = piece(raw, quoted, 0) else {
                 return words.push(&UNRESOLVED.to_string());
             };
             if length == 1 && raw.starts_with('$') {

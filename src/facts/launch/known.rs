@@ -32,7 +32,10 @@ pub(super) fn complete(
                 }
                 None => all.insert(0, stopped),
             }
-        } else if let Some(first) = all.first_mut().filter(|_| known.commands.is_some() && is_meant(&(name, known))) {
+        } else if let Some(first) = all.first_mut()
+            && known.commands.is_some()
+            && is_meant(&(name, known))
+        {
             let program = subject.programs.join(" or ");
             first.fail(ReadFailure(format!("`runs` of the service {name} in the inventory does not start {program}")));
         } else if let Some(first) = all.first_mut().filter(|launch| launch.pid.is_none() && is_meant(&(name, known))) {

@@ -109,7 +109,7 @@ impl LaunchSubject {
             wanted.next().filter(|name| is_called(path, name))?;
             wanted.try_fold(words, |rest, word| Some(rest.split_first().filter(|(first, _)| *first == word)?.1))
         });
-        args.filter(|_| !self.excepts(words))
+        if self.excepts(words) { None } else { args }
     }
 
     pub(super) fn excepts(&self, words: &[String]) -> bool {

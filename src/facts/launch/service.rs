@@ -47,7 +47,7 @@ impl<'a> Service<'a> {
             (_, Some(text)) if text.lines().next().is_some_and(|line| line.contains("openrc-run")) => Some("openrc"),
             (_, text) => (text.is_some() || answer.failed("init")).then_some("init"),
         };
-        let own = unit.filter(|_| supervisor == Some("systemd")).and_then(Unit::name);
+        let own = if supervisor == Some("systemd") { unit.and_then(Unit::name) } else { None };
         Some(Self { name: own.unwrap_or(name), supervisor, unit, answer })
     }
 
@@ -95,7 +95,9 @@ impl<'a> Service<'a> {
             stop_signal: Some("TERM".into()),
             ..Launch::default()
         };
-        if let Some(unit) = self.unit.filter(|_| supervisor == "systemd") {
+        if let Some(unit) = self.unit
+            && supervisor == "systemd"
+        {
             let stops: Vec<&str> = unit.commands("ExecStop").into_iter().map(|(_, line)| line).collect();
             launch.unit_type = unit.get("Type").map(Into::into);
             launch.stop_signal = unit.signal();
@@ -113,7 +115,8 @@ impl<'a> Service<'a> {
     pub fn role(self, answers: &Answers, subject: &LaunchSubject) -> Role {
         let Some(supervisor) = self.supervisor else { return Role::Unrelated };
         let mut start = Start::new(answers, subject, &format!("the service {}", self.name));
-        let followed = match self.unit.filter(|_| supervisor == "systemd") {
+        let followed = if supervisor == "systemd" { self.unit } else { None };
+        let followed = match followed {
             Some(unit) => follow_unit(answers, unit, &mut start),
             None => self.follow_script(supervisor, &mut start),
         };

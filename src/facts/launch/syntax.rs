@@ -35,7 +35,10 @@ pub(super) fn parse(text: &str) -> Option<Block> {
 
 /// The length of the quotation, substitution or character with which a text begins.
 pub(super) fn piece(text: &str, quoted: bool, depth: usize) -> Option<usize> {
-    let first = text.chars().next().filter(|_| depth < MAX_DEPTH)?;
+    if depth >= MAX_DEPTH {
+        return None;
+    }
+    let first = text.chars().next()?;
     let (mut at, end) = match first {
         '\\' => return Some(1 + text[1..].chars().next().map_or(0, char::len_utf8)),
         '\'' if !quoted => return Some(text[1..].find('\'')? + 2),
@@ -146,7 +149,8 @@ impl<'a> Parser<'a> {
             "if" => self.branches()?,
             "case" => self.cases()?,
             _ => {
-                let name = Some(self.peek()?.to_owned()).filter(|_| first == "for");
+                let name = Some(self.peek()?.to_owned());
+                let name = if first == "for" { name } else { None };
                 self.block(&["do"])?;
                 Node::Loop(self.block(&["done"])?.0, name)
             }

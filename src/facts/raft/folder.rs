@@ -51,7 +51,7 @@ impl<'a> Reading<'a> {
         for (n, bolt) in self.opened.iter().enumerate() {
             if bolt.changed().await? {
                 // An election writes to raft.db, and moves no entry. A long walk would never get in between two.
-                let size = size(&files, DB).filter(|_| n == state_files && fault.is_none());
+                let size = if n == state_files && fault.is_none() { size(&files, DB) } else { None };
                 self.spoiled |= match size {
                     Some(size) => db::last(self.disk, &format!("{folder}/{DB}"), size).await != walk.last(),
                     None => true,
@@ -68,7 +68,8 @@ impl<'a> Reading<'a> {
     /// gives a later state.
     pub async fn applied(&mut self, folder: &str, state_file: &str, tries: usize) -> Result<RaftLog, FormatFault> {
         self.list(folder).await?;
-        let size = size_of_file(self.disk, state_file).await?.filter(|_| self.store.is_some());
+        let size = size_of_file(self.disk, state_file).await?;
+        let size = if self.store.is_some() { size } else { None };
         let size = size.ok_or_else(|| ReadFailure(format!("{state_file} or the log in {folder} is missing")))?;
         let mut last = ReadFailure(format!("{state_file} has applied no entry")).into();
         for _ in 0..tries {

@@ -69,7 +69,7 @@ impl Frames {
 
     /// The entries that count: none after the last commit, and not a last batch that was torn by a crash.
     pub fn committed(&self) -> &[Range<usize>] {
-        let torn = self.torn.filter(|_| self.entries.len() == self.batch.1);
+        let torn = if self.entries.len() == self.batch.1 { self.torn } else { None };
         &self.entries[..torn.unwrap_or(self.batch.1)]
     }
 

@@ -68,7 +68,13 @@ impl RaftLog {
             Some(FormatFault::Unread(error)) => return Self::unknown(error.0),
             Some(FormatFault::Damaged(damage)) if logged.is_none() => Some(damage),
             Some(FormatFault::Damaged(damage)) => base.flaw.clone().or(Some(damage)),
-            None => base.flaw.clone().filter(|_| base.fatal || !is_covered),
+            None => {
+                if base.fatal || !is_covered {
+                    base.flaw.clone()
+                } else {
+                    None
+                }
+            }
         };
         let last = if is_covered { logged } else { logged.and(newest).map(|newest| (newest.term, newest.index)) };
         // An older snapshot takes the place of one that does not tell.
@@ -88,7 +94,9 @@ impl RaftLog {
             skimmed: walk.has_leapt,
             since: config.as_ref().map(|config| config.since),
             servers: config.map(|config| config.servers),
-            applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|point| point.index),
+            applied: newest
+                .or(if state == LogState::Read { base.sound.as_ref() } else { None })
+                .map(|point| point.index),
             // an older snapshot will not do, since a leader sends its newest to each new server
             floor: base
                 .sound

@@ -78,7 +78,10 @@ impl Walk {
 
     /// Whether it has a tail, and the entries so far suggest a long log.
     pub fn is_long(&self) -> bool {
-        let Some((_, last)) = self.last.filter(|_| self.has_tail()) else { return false };
+        if !self.has_tail() {
+            return false;
+        }
+        let Some((_, last)) = self.last else { return false };
         (self.above as u64 / (last - self.next)).saturating_mul(last - self.floor) > LONG
     }
 

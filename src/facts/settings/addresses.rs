@@ -23,7 +23,8 @@ pub(super) fn from_ip(said: &str) -> Vec<InterfaceAddress> {
 
 /// Reads the addresses among any words: those of `hostname -I`, or the kernel's, which has IPv6 as 32 hex digits.
 pub(super) fn from_words(said: &str) -> Vec<InterfaceAddress> {
-    let hex = |word: &str| u128::from_str_radix(word, 16).ok().filter(|_| word.len() == 32).map(Ipv6Addr::from);
+    let hex =
+        |word: &str| if word.len() == 32 { u128::from_str_radix(word, 16).ok().map(Ipv6Addr::from) } else { None };
     usable(said.split_whitespace().filter_map(|word| Some(("", word.parse().ok().or(hex(word).map(IpAddr::V6))?))))
 }
 

@@ -39,7 +39,8 @@ impl<'a> Flags<'a> {
         let matching = |source: &'s String, (flag, value): (&str, &'a str)| match name(source)?.split_once(' ') {
             // `-c name` stands for `-c name=value`
             Some((own, key)) => {
-                Some((source.as_str(), value.strip_prefix(key)?.strip_prefix('=')?)).filter(|_| own == flag)
+                let found = Some((source.as_str(), value.strip_prefix(key)?.strip_prefix('=')?));
+                if own == flag { found } else { None }
             }
             None => (name(source) == Some(flag)).then_some((source.as_str(), value)),
         };

@@ -86,7 +86,8 @@ impl<'a> Sources<'a> {
     /// A path from the root, without `.` and needless slashes; `None` if only a start can work it out.
     /// It keeps `..`, whose meaning depends on links.
     pub fn absolute(&self, path: &str) -> Option<String> {
-        let folder = self.launch.folder.as_deref().filter(|_| !path.starts_with('/')).unwrap_or_default();
+        let folder = if path.starts_with('/') { None } else { self.launch.folder.as_deref() };
+        let folder = folder.unwrap_or_default();
         let parts = folder.split('/').chain(path.split('/')).filter(|part| !matches!(*part, "" | "."));
         Some(format!("/{}", parts.collect::<Vec<_>>().join("/"))).filter(|path| !path.contains(UNRESOLVED))
     }

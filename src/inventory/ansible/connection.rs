@@ -287,7 +287,8 @@ impl Reader<'_> {
     fn absolute(&self, path: &str) -> String {
         let in_project = Some(self.vars.scope.project.root.join(path)).filter(|file| file.exists());
         let whole = std::path::absolute(in_project.unwrap_or_else(|| path.into()));
-        whole.ok().filter(|_| !path.starts_with('~')).map_or_else(|| path.to_owned(), |path| path.display().to_string())
+        let whole = if path.starts_with('~') { None } else { whole.ok() };
+        whole.map_or_else(|| path.to_owned(), |path| path.display().to_string())
     }
 
     fn put(&mut self, key: &str, words: impl IntoIterator<Item: Into<String>>, span: Span) {

@@ -39,9 +39,10 @@ fn range(inside: &str) -> Result<Vec<String>, RangeError> {
         [from, to, step] => (from, to, step.parse().ok().filter(|step| *step > 0).ok_or(RangeError::AnsibleForm)?),
         _ => return Err(RangeError::AnsibleForm),
     };
-    let letter = |text: &str| LETTERS.find(text).filter(|_| text.len() == 1);
+    let letter = |text: &str| if text.len() == 1 { LETTERS.find(text) } else { None };
     if let (Some(from), Some(to)) = (letter(from), letter(to)) {
-        let letters = LETTERS.get(from..=to).filter(|_| from <= to).ok_or(RangeError::Backwards)?;
+        let letters = if from <= to { LETTERS.get(from..=to) } else { None };
+        let letters = letters.ok_or(RangeError::Backwards)?;
         return Ok(letters.chars().step_by(step).map(String::from).collect());
     }
     let width = if from.len() > 1 && from.starts_with('0') { from.len() } else { 0 };

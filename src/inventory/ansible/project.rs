@@ -43,7 +43,7 @@ impl AnsibleProject {
         let root = root(&vars_folders, diags);
         let named = (env.var)("ANSIBLE_CONFIG").map(|named| config::path(&named, Path::new(HERE), env));
         let named = named.map(|path| if path.is_dir() { path.join(FILE) } else { path });
-        let own = Some(root.join(FILE)).filter(|_| !is_open_to_all(&root));
+        let own = if is_open_to_all(&root) { None } else { Some(root.join(FILE)) };
         let users = env.home.as_ref().map(|home| home.join(".ansible.cfg"));
         let files = [named.clone(), own, users, Some("/etc/ansible/ansible.cfg".into())];
         let config = AnsibleConfig::read(&files.into_iter().flatten().collect::<Vec<_>>(), env, sources, diags);
@@ -92,7 +92,8 @@ impl AnsibleProject {
 
 /// The folder in which `group_vars` and `host_vars` of a source are. A list of hosts has none.
 fn folder_of(source: &Path) -> Option<PathBuf> {
-    if source.is_dir() { Some(source) } else { source.parent().filter(|_| source.exists()) }.map(Path::to_path_buf)
+    if source.is_dir() { Some(source) } else { if source.exists() { source.parent() } else { None } }
+        .map(Path::to_path_buf)
 }
 
 /// The working folder or the nearest one above a source that has `ansible.cfg`, else one that has vars for playbooks.

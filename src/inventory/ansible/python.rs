@@ -9,7 +9,8 @@ use refloat_text::{self as text, Literal, MAX_DEPTH, Node, Scalar, Sp, Tree};
 
 pub(super) fn value(text: &str, span: Span) -> Tree {
     let mut parser = Parser { rest: text, span };
-    let literal = parser.tuple(0).filter(|_| parser.at_end() && !Parser { rest: text, span }.at_end());
+    let literal = parser.tuple(0);
+    let literal = if parser.at_end() && !(Parser { rest: text, span }).at_end() { literal } else { None };
     Tree::new(literal.unwrap_or_else(|| Node::Str(text.to_owned())), span)
 }
 
@@ -69,7 +70,10 @@ impl Parser<'_> {
     }
 
     fn entry(&mut self, depth: usize) -> Option<(Sp<String>, Tree)> {
-        let key = self.literal(depth).filter(|_| self.eat(":"))?;
+        let key = self.literal(depth)?;
+        if !self.eat(":") {
+            return None;
+        }
         Some((Sp::new(key.text()?.to_owned(), self.span), self.literal(depth)?))
     }
 

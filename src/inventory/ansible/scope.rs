@@ -135,7 +135,7 @@ impl AnsibleScope {
 
     /// A setting of `ansible.cfg`, by the name of its var. It is only for hosts that Ansible's sources list.
     pub(super) fn configured(&self, host: &str, name: &str) -> Option<&Arc<Tree>> {
-        self.project.config.connection.get(name).filter(|_| self.data.hosts.contains_key(host))
+        if self.data.hosts.contains_key(host) { self.project.config.connection.get(name) } else { None }
     }
 
     pub(super) fn is_configured(&self, span: Span) -> bool {

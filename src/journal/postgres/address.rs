@@ -161,7 +161,7 @@ fn password_in(text: &str, wanted: [&str; 4]) -> Option<String> {
             }
         }
         let matches = wanted.iter().zip(&fields).all(|(wanted, field)| field == "*" || field == wanted);
-        fields.into_iter().nth(4).filter(|_| matches)
+        if matches { fields.into_iter().nth(4) } else { None }
     })
 }
 

@@ -105,7 +105,7 @@ impl ConnectionParameters {
             };
             let Some((name, _)) = known().find(|(name, _)| *name == key) else {
                 let is_word = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
-                return Err(StoreUrlError::Unknown(Some(key).filter(|_| is_word && !after_password)));
+                return Err(StoreUrlError::Unknown(if is_word && !after_password { Some(key) } else { None }));
             };
             after_password = name == "password" && url.contains("password=");
             all.0.insert(name, (value, format!("`{name}`")));

@@ -33,7 +33,8 @@ impl DryRun {
     /// One line about a dry run that ended with this verdict.
     pub(super) fn line(&self, verdict: Verdict) -> String {
         let ready = if self.ready { "ready" } else { "not ready" };
-        let why = self.obstacles().next().filter(|_| !self.ready).map(|why| format!(": {why}")).unwrap_or_default();
+        let why = if self.ready { None } else { self.obstacles().next().map(|why| format!(": {why}")) };
+        let why = why.unwrap_or_default();
         let outage = self.symptom.map(|symptom| format!("the outage is {}", symptom.word()));
         match outage {
             // everything else may be ready

@@ -224,7 +224,8 @@ impl Filler<'_> {
         }
         let is_known = self.value(&written).is_some();
         let names = Names(self.inputs.names.0.iter().map(|(name, value)| (name.clone(), exposed(value))).collect());
-        let value = names.check(&Text::<Shell>::new(written.clone()), self.sources, self.diags).filter(|_| is_known);
+        let value = names.check(&Text::<Shell>::new(written.clone()), self.sources, self.diags);
+        let value = if is_known { value } else { None };
         written.map(|text| value.and_then(|value| value.to_text()).unwrap_or(text))
     }
 

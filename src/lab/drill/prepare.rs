@@ -239,7 +239,7 @@ fn leave_out(book: &mut Runbook, params: &[Sp<String>]) -> Vec<String> {
         book.targets.shift_remove(&name);
         let has_it = |hosts: &Selector| hosts.names().iter().any(|own| own.value == name);
         let follows = |param: &runbook::Param| {
-            let default = param.default.as_ref().filter(|_| param.limits.kind.value.is_target());
+            let default = if param.limits.kind.value.is_target() { param.default.as_ref() } else { None };
             param
                 .of
                 .iter()

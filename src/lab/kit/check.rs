@@ -58,8 +58,12 @@ impl Checker<'_> {
             }
         }
         let fetched = fields.programs.values().flatten().filter_map(|program| program.fetched.as_ref());
-        for path in fetched.filter(|_| fields.fetch.is_none()) {
-            diags.error("missing-key", path.span, "nothing fetches this program").help("add `fetch: { script, from }`");
+        if fields.fetch.is_none() {
+            for path in fetched {
+                diags
+                    .error("missing-key", path.span, "nothing fetches this program")
+                    .help("add `fetch: { script, from }`");
+            }
         }
         let groups: Vec<&str> = fields.groups.keys().map(|name| name.as_str()).collect();
         for group in self.kit.named_groups().filter(|group| !groups.contains(&group.as_str())) {

@@ -53,7 +53,7 @@ impl Kit {
         // another file's errors do not count here
         let own = Diagnostics::new();
         let kit = Reader { sources, diags: &own, read: IndexMap::new() }.kit(file);
-        let kit = kit.filter(|_| !own.has_errors());
+        let kit = if own.has_errors() { None } else { kit };
         own.into_sorted().into_iter().for_each(|finding| diags.push(finding));
         kit
     }

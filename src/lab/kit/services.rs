@@ -25,7 +25,7 @@ pub(super) fn install(
     }
     let before = service.before.as_ref().map(|text| texts.render(text, Some(host))).transpose()?;
     let enabled = texts.is_for(Some(host), None, service.enabled.as_ref())?;
-    let user = service.user.as_ref().filter(|_| texts.mode == Isolation::Root).map(|user| user.as_str());
+    let user = if texts.mode == Isolation::Root { service.user.as_ref().map(|user| user.as_str()) } else { None };
     let start = Start { words, before, user, log: service.log.as_ref().map(|log| log.as_str()) };
     if texts.spec.class == LabManager::Systemd {
         let more = service.systemd.iter().map(|(key, value)| format!("{key}={value}\n"));

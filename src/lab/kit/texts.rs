@@ -75,7 +75,10 @@ impl<'a> KitTexts<'a> {
         when: Option<&Expr>,
     ) -> Result<bool, LabError> {
         let is_member = host.zip(group).is_none_or(|(host, group)| host.groups.contains(group));
-        let Some(when) = when.filter(|_| is_member) else { return Ok(is_member) };
+        if !is_member {
+            return Ok(is_member);
+        }
+        let Some(when) = when else { return Ok(is_member) };
         let value = when.eval(&self.names(host)).map_err(|error| self.wrong(&error, host))?;
         value.as_bool().ok_or_else(|| self.failed(format!("`{}` is {}, not true or false", when.words(), value.kind())))
     }

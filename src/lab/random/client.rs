@@ -250,7 +250,9 @@ impl<'a> Client<'a> {
             look.running.extend(runs.then(|| (*host).clone()));
             look.accepted.extend(value.map(|value| ((*host).clone(), value)));
         }
-        if let Some(leads) = self.commands.leads.as_ref().filter(|_| !look.accepted.is_empty()) {
+        if let Some(leads) = self.commands.leads.as_ref()
+            && !look.accepted.is_empty()
+        {
             let leads = |host: &String| self.about((0, 0), host, leads, WRITE).ok().map(|()| host.clone());
             look.leaders = at_once(&look.running, leads).into_iter().flatten().collect();
         }

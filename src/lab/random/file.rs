@@ -107,7 +107,9 @@ impl RandomSettings {
             let group = world.hosts.as_ref().or(fields.hosts.as_ref());
             let members = spec.hosts.iter().filter(|host| group.is_none_or(|group| host.groups.contains(group)));
             let hosts: Vec<String> = members.map(|host| host.name.clone()).collect();
-            if let Some(group) = group.filter(|_| hosts.is_empty()) {
+            if let Some(group) = group
+                && hosts.is_empty()
+            {
                 let message = format!("the lab `{}` has no host in the group `{}`", name.value, group.value);
                 diags.error("unknown-hosts", group.span, message).and(name.span, "this lab");
             }
@@ -133,7 +135,9 @@ impl RandomSettings {
             };
             labs.insert(name.value, world);
         }
-        if let Some(restore) = fields.restore.as_ref().filter(|_| fields.commands.backup.is_none()) {
+        if let Some(restore) = fields.restore.as_ref()
+            && fields.commands.backup.is_none()
+        {
             diags.error("missing-key", restore.span, "`restore` needs the command `backup`");
         }
         for (what, span, any) in [

@@ -83,8 +83,10 @@ pub fn generate(random: &RandomSettings, seed: u64) -> Option<GeneratedOutage> {
     let mut writer = Writer::new(random, &outage.lab, Dice(seed ^ SECOND_ACT));
     let (is_interrupted, is_repeated) = (writer.dice.chance(1, 2), writer.dice.chance(1, 3));
     let again = if is_repeated { writer.again() } else { Vec::new() };
-    let chore = writer.chore(&outage.before).filter(|_| is_interrupted);
-    let interruption = writer.interruption(chore, &outage.before).filter(|_| is_interrupted);
+    let chore = writer.chore(&outage.before);
+    let chore = if is_interrupted { chore } else { None };
+    let interruption = writer.interruption(chore, &outage.before);
+    let interruption = if is_interrupted { interruption } else { None };
     (outage.chore, outage.interruption, outage.again) = (chore, interruption, again);
     Some(outage)
 }
@@ -132,7 +134,8 @@ impl<'a> Writer<'a> {
     /// Adds the faults before a recovery.
     fn outage(&mut self) {
         let plots = PLOTS.len() - usize::from(!self.has(Kind::is_subtle));
-        let plot = self.dice.choose(PLOTS.into_iter().take(plots)).filter(|_| self.all.len() > 1);
+        let plot = self.dice.choose(PLOTS.into_iter().take(plots));
+        let plot = if self.all.len() > 1 { plot } else { None };
         if self.dice.chance(1, 3) {
             self.add(|kind| kind == Kind::Load, vec![self.all[0].clone()]);
         }
@@ -164,7 +167,9 @@ impl<'a> Writer<'a> {
     }
 
     fn push(&mut self, fault: Option<Hit>, hosts: Vec<String>) {
-        if let Some(hit) = fault.filter(|_| !hosts.is_empty()).map(|fault| Hit { hosts, ..fault }) {
+        if !hosts.is_empty()
+            && let Some(hit) = fault.map(|fault| Hit { hosts, ..fault })
+        {
             self.in_force.add(&hit);
             self.hits.push(hit);
         }

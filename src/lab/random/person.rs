@@ -69,7 +69,7 @@ pub fn play(
             condition: outage.condition.filter(|condition| !condition.is_lasting()),
             has_restored: false,
             during: outage.during.clone(),
-            interruption: outage.interruption.clone().filter(|_| outage.chore.is_none()),
+            interruption: if outage.chore.is_none() { outage.interruption.clone() } else { None },
             unfinished: None,
             diagnosis: Diagnosis::default(),
             duties: Vec::new(),
@@ -152,7 +152,10 @@ impl<'a> Person<'a> {
             }
             person.heal()
         })?;
-        if let Some(chore) = outage.chore.filter(|_| is_healthy && self.stage.is_whole()) {
+        if let Some(chore) = outage.chore
+            && is_healthy
+            && self.stage.is_whole()
+        {
             self.stage.heal();
             self.interruption.clone_from(&outage.interruption);
             is_healthy = self.settle(outage, |person| person.do_chore(chore).and_then(|()| person.heal()))?;
@@ -347,7 +350,10 @@ impl<'a> Person<'a> {
     fn restore(&mut self, diagnosis: &Diagnosis) -> Result<bool, Break> {
         let is_last_way = !self.stage.works() && !self.stage.known.in_force.by_name().any(|hit| hit.kind.is_evident());
         let restore = self.stage.random.restore.as_ref().filter(|restore| diagnosis.has_cause(&restore.causes));
-        let Some(restore) = restore.filter(|_| is_last_way && !self.has_restored) else { return Ok(false) };
+        if !is_last_way || self.has_restored {
+            return Ok(false);
+        }
+        let Some(restore) = restore else { return Ok(false) };
         self.has_restored = true;
         self.recover(&self.chosen(restore)).map(|_| true)
     }
@@ -416,7 +422,9 @@ impl<'a> Person<'a> {
         self.stage.note(began, Entry::Ran(work.clone(), ended.clone()));
         if let Work::Recovery(followed) = work {
             let words = followed.params.values().flat_map(|value| value.split([':', ',', ' ']));
-            self.treated.extend(words.filter(|_| ended.is(Exit::Ok)).map(|word| self.addresses.named(word)));
+            if ended.is(Exit::Ok) {
+                self.treated.extend(words.map(|word| self.addresses.named(word)));
+            }
             self.tried_duties.clear();
         }
         if let Some(interruption) = self.interruption.take_if(|_| ended.interrupted.is_some()) {
@@ -496,7 +504,10 @@ impl<'a> Person<'a> {
     /// Runs the command `unlock`, and returns whether it succeeded anywhere. It fails where a fence holds.
     fn unlock(&mut self, hosts: Vec<String>) -> bool {
         let (client, began) = (self.stage.client, self.stage.client.now());
-        let Some(unlock) = self.stage.random.commands.unlock.as_ref().filter(|_| !hosts.is_empty()) else {
+        if hosts.is_empty() {
+            return false;
+        }
+        let Some(unlock) = self.stage.random.commands.unlock.as_ref() else {
             return false;
         };
         let succeeded = at_once(&hosts, |host| client.ask(host, unlock).is_ok()).contains(&true);

@@ -241,7 +241,7 @@ impl<'a> Running<'a> {
             if self.patience.is_some_and(|patience| self.clock.elapsed() > self.since + patience) {
                 self.cancel();
             }
-            let due = self.typist.answer.as_ref().filter(|_| self.clock.elapsed() >= self.due);
+            let due = if self.clock.elapsed() >= self.due { self.typist.answer.as_ref() } else { None };
             if let (Some((answer, _)), Some(keyboard)) = (due, &mut self.keyboard) {
                 self.due = self.clock.elapsed() + AGAIN;
                 // repeatedly: refloat discards input before its prompt, and may have ended already

@@ -161,9 +161,11 @@ impl Stage<'_> {
         if hit.hosts.is_empty() || is_idle || (hit.kind.has_sides() && hit.hosts == self.world.hosts) {
             return Ok(());
         }
-        for host in hit.hosts.iter().filter(|_| hit.kind == Kind::Unmount) {
-            let stored = self.client.disk(host)?.stored;
-            self.known.unmounted.entry(host.clone()).or_insert(stored);
+        if hit.kind == Kind::Unmount {
+            for host in hit.hosts.iter() {
+                let stored = self.client.disk(host)?.stored;
+                self.known.unmounted.entry(host.clone()).or_insert(stored);
+            }
         }
         let faults = self.effects(|effects| effects.of(&hit))?;
         if after.is_some() {
@@ -300,7 +302,7 @@ impl Stage<'_> {
     /// Records the other state of the service, if the last look found one side. `is_owed` is false for the dump at the end.
     pub(super) fn dump(&mut self, is_owed: bool) -> Result<(), Halt> {
         let (began, client, look) = (self.client.now(), self.client, &self.known.look);
-        let host = look.accepted.keys().next().filter(|_| look.is_clear(self.record));
+        let host = if look.is_clear(self.record) { look.accepted.keys().next() } else { None };
         let Some((command, host)) = self.random.commands.state.as_ref().zip(host) else { return Ok(()) };
         // an election may come between
         let printed = client.within(START, || client.ask(host, command).ok());

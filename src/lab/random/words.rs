@@ -106,7 +106,7 @@ impl RandomSettings {
             None if first == RUN => outage.chosen.push(chosen(rest).ok_or(NoOutage::Run)?),
             None => outage.before.push(self.hit(item, &outage.lab)?),
             Some(word) => {
-                let when = When::named(word).filter(|_| outage.during.is_none());
+                let when = if outage.during.is_none() { When::named(word) } else { None };
                 let when = when.ok_or_else(|| NoOutage::When(word.to_owned()))?;
                 outage.during = Some((when, self.hit(rest, &outage.lab)?));
             }

@@ -251,7 +251,7 @@ impl Host {
         let name = format!("{key} {subject}");
         let described = best(self.facts.iter().map(|(pattern, tree)| (pattern.as_str(), tree)), &name);
         let described = described.map(|tree| Value::from_tree(tree).to_json());
-        let described = described.or_else(|| self.printed_log().filter(|_| key == "raft_log"));
+        let described = described.or_else(|| if key == "raft_log" { self.printed_log() } else { None });
         if described.is_none() && !matches!(key, "volume" | "last_exit") {
             self.machine.unknown.insert(format!("fact {name}"));
         }

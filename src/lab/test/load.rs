@@ -26,8 +26,11 @@ pub struct LoadedTest {
 pub fn load_test(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<LoadedTest> {
     let named = project::find(path, ".test.yaml");
     // a runbook stands for its test
-    let path =
-        project::companion(&named, "test.yaml").filter(|_| FileKind::of(&named) != FileKind::Test).unwrap_or(named);
+    let path = if FileKind::of(&named) == FileKind::Test {
+        named
+    } else {
+        project::companion(&named, "test.yaml").unwrap_or(named)
+    };
     let source = project::read(&path, sources, diags)?;
     let test = TestFile::parse(source, sources, diags)?;
     let runbook_path = project::find_runbook(&path, &test.runbook, "the test", diags)?;

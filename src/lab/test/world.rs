@@ -149,8 +149,13 @@ impl<'a> World<'a> {
             let command = command(told);
             let seen = self.host(host);
             // changes by the step itself show in later responses
-            seen.set(after.filter(|_| unit.is_none()), "commands", &command, said(told));
-            seen.undid = if undone { Some(command) } else { seen.undid.take().filter(|_| unit.is_none()) };
+            seen.set(if unit.is_none() { after } else { None }, "commands", &command, said(told));
+            seen.undid = if undone {
+                Some(command)
+            } else {
+                let found = seen.undid.take();
+                if unit.is_none() { found } else { None }
+            };
         } else {
             self.host(host).own(told, after);
         }

@@ -271,7 +271,7 @@ fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Step
 /// hosts, or 0 if not known yet.
 pub(crate) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -> String) -> Vec<String> {
     let flow = &step.flow;
-    let run_on = flow.run_on.as_ref().filter(|_| !matches!(step.body, StepBody::Group(_)));
+    let run_on = if matches!(step.body, StepBody::Group(_)) { None } else { flow.run_on.as_ref() };
     let mut how: Vec<String> = run_on.map(|run_on| format!("runs on {}", whom(run_on))).into_iter().collect();
     if let Some(rolling) = &flow.rolling {
         let known: Vec<String> = rolling.sizes(hosts).iter().map(ToString::to_string).collect();

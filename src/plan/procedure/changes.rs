@@ -150,7 +150,7 @@ fn how(nested: &NestedStep<'_>, way: Option<&ConditionalWay<'_>>) -> Vec<String>
     };
     // a preview has a row for each item
     let innermost = around.iter().rev().find_map(|outer| outer.flow.for_each.as_ref());
-    let each = innermost.filter(|_| view.hosts.is_empty()).and_then(Expr::items).and_then(items);
+    let each = if view.hosts.is_empty() { innermost.and_then(Expr::items).and_then(items) } else { None };
     let is_cleanup = around.windows(2).any(|pair| pair[0].flow.always.iter().any(|last| last.path == pair[1].path));
     let how = [
         (nested.is_conditional && around.iter().any(has_own_condition)).then(|| "if needed".to_owned()),

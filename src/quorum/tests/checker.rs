@@ -99,7 +99,10 @@ impl ModelChecker {
 
     fn forms<T: Copy>(&self, world: &ModelWorld, all: impl IntoIterator<Item = T>) -> Vec<T> {
         let all: Vec<_> = all.into_iter().collect();
-        let Some(turn) = self.turn.filter(|_| !all.is_empty()) else { return all };
+        if all.is_empty() {
+            return all;
+        }
+        let Some(turn) = self.turn else { return all };
         // the choice must not depend on the thread that takes this cluster
         let traits = [world.up, world.silent, world.hung, world.far, world.hidden, world.damaged].map(u64::from);
         let numbers = traits.into_iter().chain(world.logs.iter().flatten().map(|log| log.index));
@@ -112,7 +115,9 @@ impl ModelChecker {
     fn advise(&mut self, cluster: &ClusterReading) -> Advice {
         self.states += 1;
         let advice = advise(cluster);
-        for refusal in advice.force.refused.into_iter().chain(advice.fence.refused.filter(|_| cluster.lost.is_some())) {
+        for refusal in
+            advice.force.refused.into_iter().chain(if cluster.lost.is_some() { advice.fence.refused } else { None })
+        {
             self.refusals[REFUSALS.iter().position(|listed| *listed == refusal).expect("a listed refusal")] += 1;
         }
         advice

@@ -161,7 +161,9 @@ impl fmt::Display for ModelLog {
         if self.parent.is_none_or(|parent| parent.index < self.index) {
             write!(f, " {}", self.term)?;
         }
-        if let Some(mark) = self.mark.filter(|_| self.parent.is_none_or(|parent| parent.mark != self.mark)) {
+        if let Some(mark) = self.mark
+            && self.parent.is_none_or(|parent| parent.mark != self.mark)
+        {
             write!(f, "#{mark}")?;
         }
         if self.parent.is_none_or(|parent| parent.config != self.config) {

@@ -30,7 +30,9 @@ pub fn follow(mut world: ModelWorld, name: &str, way: &QuorumWay, advice: &Advic
         worlds = distinct(worlds.into_iter().flat_map(|world| act(world, name, server)));
     }
     distinct(
-        worlds.into_iter().map(|world| ModelWorld { history: world.history.filter(|_| world.led() == 0), ..world }),
+        worlds
+            .into_iter()
+            .map(|world| ModelWorld { history: if world.led() == 0 { world.history } else { None }, ..world }),
     )
 }
 

@@ -29,7 +29,7 @@ pub fn inline(markdown: &str) -> Markup {
 /// A note or a question. `parts` are its start, as the author's text and values in turn; without them it is plain.
 pub fn message(whole: &str, parts: &[String]) -> Markup {
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
-    let rest = after(whole, &parts.concat()).filter(|_| !parts.is_empty());
+    let rest = if parts.is_empty() { None } else { after(whole, &parts.concat()) };
     let Some((blocks, rest)) = rest.and_then(|rest| Some((render(&parts, "\n")?, rest))) else {
         return html! { p.lines { (text(whole)) } };
     };
@@ -45,7 +45,7 @@ pub fn question(parts: &QuestionParts, act: bool) -> Markup {
     };
     html! {
         div.question {
-            @if let Some(words) = shown(&parts.act).filter(|_| act) { div.act { (words) } }
+            @if let Some(words) = shown(&parts.act) && act { div.act { (words) } }
             @if let Some(words) = shown(&parts.loss) { div.lost { h3 { (loss) } (words) } }
             @if let Some(words) = shown(&parts.to_do) { div { h3 { (to_do) } (words) } }
             @if let Some(words) = shown(&parts.details) { details.more { summary { (details) } (words) } }
@@ -205,7 +205,9 @@ impl Writer {
         let waiting = std::mem::take(&mut self.text);
         let takes_links = !self.is_in(|tag| is_link(tag) || matches!(tag, Tag::CodeBlock(_) | Tag::HtmlBlock));
         let mut rest = waiting.as_str();
-        while let Some(url) = bare_url(rest).filter(|_| takes_links) {
+        while let Some(url) = bare_url(rest)
+            && takes_links
+        {
             let (before, words) = (self.shown(&rest[..url.start]), self.shown(&rest[url.clone()]));
             let link = self.link(&rest[url.clone()], &words).unwrap_or(words);
             self.add(html! { (before) (link) });

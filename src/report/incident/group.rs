@@ -224,7 +224,7 @@ impl Incident {
                             let (_, outage) = open.remove(at);
                             // a reading may have found it down after that run
                             let over = outage.over.filter(|over| one.before.is_none_or(|down| down <= *over));
-                            let (by_run, last_found) = (over.is_some(), one.before.filter(|_| over.is_none()));
+                            let (by_run, last_found) = (over.is_some(), if over.is_none() { one.before } else { None });
                             all.push(WriteOutage { over: over.or(Some(one.at)), by_run, last_found, ..outage });
                         }
                         _ => {}

@@ -85,7 +85,7 @@ pub fn body(view: &IncidentView, link: impl Fn(&str) -> Markup) -> Markup {
                 dt { (parts::timed(&event.at)) }
                 dd {
                     (parts::badge(event.mark, event.kind)) " " (parts::text(&event.what))
-                    @if let Some(run) = event.run.as_ref().filter(|_| event.state == "started") { (link(run)) }
+                    @if let Some(run) = event.run.as_ref() && event.state == "started" { (link(run)) }
                     @for words in &event.more { p.meta { (parts::text(words)) } }
                 }
             }

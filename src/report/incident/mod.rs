@@ -185,7 +185,7 @@ fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
                 Some(then) => (then.end_words(closed.verdict), end_mark(&then, closed.verdict)),
                 None => (closed.verdict.words(), verdict_mark(closed.verdict)),
             };
-            let why = closed.reason.as_str().lines().next().filter(|_| lingers || !closed.verdict.is_good());
+            let why = if lingers || !closed.verdict.is_good() { closed.reason.as_str().lines().next() } else { None };
             let end = line(event.at, "run", state, mark, format!("{book}: {state}"));
             Some(IncidentEvent { more: why.map(str::to_owned).into_iter().collect(), ..end })
         }

@@ -375,7 +375,9 @@ fn open_phase(step: &str, state: &RunState) -> UnitPhase {
 
 /// `folds`: a stage stands for its steps.
 fn heading(step: &str, phase: UnitPhase, folds: bool, state: &RunState) -> Heading {
-    if let Some(stage) = stage(step, phase, state).filter(|_| folds) {
+    if let Some(stage) = stage(step, phase, state)
+        && folds
+    {
         return Heading::of_stage(stage);
     }
     let title = escape(state.step(step, phase).map_or(step, |step| step.title.as_str()));
@@ -459,7 +461,9 @@ fn folded(mut entries: Vec<Entry>, look: TerminalStyle) -> Vec<String> {
 /// The lines of entries that say the same.
 fn entry_lines(same: &[&Entry], look: TerminalStyle) -> Vec<String> {
     let Entry { view, work } = same[0];
-    if let Some(parts) = refloat_view::QuestionParts::asked(&view.markdown).filter(|_| view.mark == StatusMark::Ask) {
+    if let Some(parts) = refloat_view::QuestionParts::asked(&view.markdown)
+        && view.mark == StatusMark::Ask
+    {
         return crate::question_lead(&parts, look);
     }
     // a text is shown only if it holds for all of them

@@ -110,7 +110,10 @@ fn take_intro(sections: &mut [Section]) -> Option<String> {
     let blocks = &mut sections[0].blocks;
     let has_commands = blocks.iter().any(|block| block.prose().is_none());
     let leads_in = matches!(blocks.get(1), Some(Block::Commands(_)));
-    let Some(Block::Prose(prose)) = blocks.first_mut().filter(|_| !leads_in) else { return None };
+    if leads_in {
+        return None;
+    }
+    let Some(Block::Prose(prose)) = blocks.first_mut() else { return None };
     let paragraphs: Vec<&str> = prose.split("\n\n").collect();
     let is_plain = |words: &&&str| {
         let is_sentences = words.starts_with(char::is_alphabetic) && !words.ends_with(':');

@@ -53,7 +53,8 @@ impl Markup {
         let by_ending = |other: &&Self| other.endings.split(' ').any(|known| ending.eq_ignore_ascii_case(known));
         // Markdown may quote another language
         let is_markdown = page.lines().any(|line| line.starts_with("```") || line.starts_with("## "));
-        let by_lines = || LINES.matches(page).iter().next().filter(|_| !is_markdown).map(|first| &OTHERS[first]);
+        let by_lines =
+            || if is_markdown { None } else { LINES.matches(page).iter().next().map(|first| &OTHERS[first]) };
         OTHERS.iter().find(by_ending).or_else(by_lines)
     }
 

@@ -133,7 +133,10 @@ pub(super) fn read(page: &str) -> Outline {
                 let before = cutter.before(range.start).trim_end();
                 let lead = before.lines().next_back().unwrap_or_default();
                 let commands = Commands::of(info.trim().trim_start_matches(['`', '~']).trim(), &code, lead);
-                if let Some(commands) = commands.filter(|_| !is_banned && !forbids(before)) {
+                if let Some(commands) = commands
+                    && !is_banned
+                    && !forbids(before)
+                {
                     cutter.cut_above(cutter.paragraph);
                     cutter.cut(&range);
                     cutter.add(Block::Commands(commands));
@@ -143,7 +146,9 @@ pub(super) fn read(page: &str) -> Outline {
             Event::Code(code) if is_alone => {
                 // one word is rather a name, if it is a path or stands in a list
                 let is_name = !code.contains(' ') && (depth > 1 || !code.bytes().all(|b| b.is_ascii_lowercase()));
-                if let Some(commands) = Commands::of("", &code, "").filter(|_| !is_name) {
+                if let Some(commands) = Commands::of("", &code, "")
+                    && !is_name
+                {
                     cutter.cut_above(range.start);
                     cutter.cut(&range);
                     cutter.add(Block::Commands(commands));

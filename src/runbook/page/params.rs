@@ -170,7 +170,9 @@ fn names(found: &Placeholder<'_>, text: &str) -> (String, String) {
     let is_vague =
         name == "value" || ["change", "replace"].iter().any(|start| name.starts_with(start) && name != "change_id");
     let before = text[..found.range.start].trim_end_matches(['"', '\'']);
-    if let Some(before) = before.strip_suffix('=').filter(|_| is_vague) {
+    if let Some(before) = before.strip_suffix('=')
+        && is_vague
+    {
         let words = before.rsplit(|c: char| !c.is_ascii_alphanumeric() && !"_-".contains(c)).next();
         name = Placeholder { words: words.unwrap_or_default(), ..found.clone() }.name();
     }

@@ -16,7 +16,10 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
     let advice = steps.iter().rfind(|step| step.body.key() == "quorum" && step.reach != ReachPolicy::Later);
     let mut held = steps.iter().skip_while(|step| step.body.key() != "follow");
     let follows = held.any(|step| step.changes_hosts() || matches!(step.body, StepBody::Use(_)));
-    if let Some(advice) = advice.filter(|_| !follows && steps.iter().any(|step| step.changes_hosts())) {
+    if let Some(advice) = advice
+        && !follows
+        && steps.iter().any(|step| step.changes_hosts())
+    {
         let id = &advice.id.value;
         diags
             .warning(

@@ -33,7 +33,8 @@ impl Check<'_> {
             reads.any(|read| self.known.differs_by_host(&read.path))
         };
         let is_many = |step: &Step, size| step.hosts.as_ref().is_some_and(|hosts| self.known.is_many(hosts, size));
-        let own = step.when.iter().find(is_of_host).filter(|_| is_many(step, size)).map(|when| when.source().span);
+        let own =
+            if is_many(step, size) { step.when.iter().find(is_of_host).map(|when| when.source().span) } else { None };
         let narrowed = around.iter().filter(|group| is_many(group, self.size(group))).find_map(|group| {
             let is_partial = group.flow.rolling.is_some() || !group.done_when.is_empty();
             group.when.iter().find(is_of_host).map(|when| when.source().span).or(is_partial.then_some(group.id.span))

@@ -76,7 +76,10 @@ impl Check<'_> {
             }
         }
         let has_text = matches!(probe.kind, ProbeKind::Command(_) | ProbeKind::Read(_) | ProbeKind::Http(_));
-        if let Some(pattern) = probe.matches.as_ref().filter(|_| !has_text && !probe.broken) {
+        if let Some(pattern) = probe.matches.as_ref()
+            && !has_text
+            && !probe.broken
+        {
             let message = format!("`{}` has no text for `matches`", probe.kind.key());
             let help = format!("check a field of `result` with `that`: {}", probe.kind.fields().join(", "));
             self.diags.error("no-effect", pattern.source().span, message).help(help);

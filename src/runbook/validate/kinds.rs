@@ -126,7 +126,9 @@ impl Outputs {
             return Self(all);
         }
         let mut put = |name: &str, sort: Option<Sort>| {
-            if let Some(sort) = sort.filter(|_| !step.outputs.contains_key(name)) {
+            if let Some(sort) = sort
+                && !step.outputs.contains_key(name)
+            {
                 all.insert((step.id.value.clone(), name.to_owned()), sort);
             }
         };
@@ -134,13 +136,13 @@ impl Outputs {
             StepBody::Action(action) => {
                 for name in action.outputs() {
                     // a text of the answer beside the value that `parse` makes of it
-                    let parse = step.parse.as_ref().filter(|_| *name == "value");
+                    let parse = if *name == "value" { step.parse.as_ref() } else { None };
                     put(name, Sort::of_field(name, parse));
                 }
             }
             StepBody::Gather(probes) => {
                 for (name, probe) in probes {
-                    let main = probe.kind.main_field().filter(|_| probe.value.is_none());
+                    let main = if probe.value.is_none() { probe.kind.main_field() } else { None };
                     put(name, main.and_then(|field| Sort::of_field(field, probe.parse.as_ref())));
                 }
             }
@@ -156,7 +158,7 @@ impl Outputs {
                 if let [Ok(some), Ok(none)] = said {
                     for (name, value) in &some.outputs {
                         let sort = Sort::of_value(value);
-                        put(name, sort.filter(|_| none.outputs.get(name).and_then(Sort::of_value) == sort));
+                        put(name, if none.outputs.get(name).and_then(Sort::of_value) == sort { sort } else { None });
                     }
                 }
             }
@@ -186,7 +188,7 @@ pub(super) fn result_of_action(
     names: &'static [&'static str],
     parse: Option<&ParseFormat>,
 ) -> HashMap<&'static str, Sort> {
-    let parse = |name: &str| parse.filter(|_| name == "value");
+    let parse = |name: &str| if name == "value" { parse } else { None };
     names.iter().filter_map(|name| Some((*name, Sort::of_field(name, parse(name))?))).collect()
 }
 

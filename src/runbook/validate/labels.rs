@@ -201,7 +201,7 @@ pub(super) fn sink_of_variable(name: &str) -> Option<Sink> {
 fn sink(kind: InsertionKind, before: &str, context: TextContext) -> Option<Sink> {
     static IN_HOST: LazyLock<Regex> = LazyLock::new(|| pattern(r#"://(\{\{[^}]*\}\}|[^\s/?#'"{])*$"#));
     // the value may be all of a word in quotes
-    let opened = before.strip_suffix(['"', '\'']).filter(|_| context == TextContext::Shell);
+    let opened = if context == TextContext::Shell { before.strip_suffix(['"', '\'']) } else { None };
     match (kind, opened.or((kind == InsertionKind::ShellWord).then_some(before))) {
         (InsertionKind::Raw, _) => Some(RAW),
         (InsertionKind::UrlHost, _) => Some(HOST),

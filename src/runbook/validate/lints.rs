@@ -172,7 +172,10 @@ impl Lints<'_> {
     /// Undo runs newest first, so a restart in an `undo` list comes before earlier steps have restored their files.
     fn early_restart(&self, runbook: &Runbook, step: &Step) {
         let restart = step.undo.steps().find(|entry| entry.may_restart());
-        let Some(restart) = restart.filter(|_| step.may_restart() && !step.is_undone_by_itself()) else { return };
+        if !step.may_restart() || step.is_undone_by_itself() {
+            return;
+        }
+        let Some(restart) = restart else { return };
         let Some(changed) = self.files_before(runbook, step).into_iter().find(|other| other.undo.is_auto()) else {
             return;
         };
@@ -242,7 +245,10 @@ impl Lints<'_> {
 
     /// A guard with `hosts` asks all of them, also in a batch of the same hosts.
     fn wider_guard(&self, runbook: &Runbook, step: &Step) {
-        let Some(hosts) = step.hosts.as_ref().filter(|_| step.names_hosts && !step.own_guards().is_empty()) else {
+        if !step.names_hosts || step.own_guards().is_empty() {
+            return;
+        }
+        let Some(hosts) = step.hosts.as_ref() else {
             return;
         };
         let is_same = |group: &&Step| group.hosts.as_ref().is_some_and(|own| own.text() == hosts.text());

@@ -121,8 +121,10 @@ fn whole(
     }
     runbook.settings.iter().for_each(|setting| check.setting(setting));
     // a default may be what a step reads; a drill has the vars of its runbook, and not those steps
-    for var in runbook.vars.values().filter(|_| !runbook.of_drill) {
-        var.texts(&mut |text| check.texts.check(text, &check.known, &NameScope::host()));
+    if !runbook.of_drill {
+        for var in runbook.vars.values() {
+            var.texts(&mut |text| check.texts.check(text, &check.known, &NameScope::host()));
+        }
     }
     if let Some(inventory) = inventory {
         check.host_vars(inventory);
@@ -237,7 +239,9 @@ impl Check<'_> {
         }
         for (name, text) in &step.surroundings.env {
             // a value with `://` has been judged as a URL
-            if let Some(sink) = labels::sink_of_variable(name).filter(|_| !text.source().contains("://")) {
+            if let Some(sink) = labels::sink_of_variable(name)
+                && !text.source().contains("://")
+            {
                 self.texts.not_foreign(text, sink);
             }
         }

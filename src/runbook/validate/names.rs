@@ -472,15 +472,16 @@ impl<'a> Known<'a> {
         let mut texts = Vec::new();
         self.runbook.vars.get(name)?.texts(&mut |text| texts.push(text));
         let new = seen.insert(name);
-        texts.into_iter().flat_map(AnyText::references).filter(|_| new).find_map(|reference| {
-            match reference.path.as_slice() {
-                [root, step, ..] if root == "outputs" || root == "outcomes" => {
-                    let later = !self.steps.contains_key(step) && self.runbook.step(step).is_some();
-                    (later || self.is_beside(step)).then_some(step.as_str())
-                }
-                [root, other, ..] if root == "vars" => self.read_by(other, seen),
-                _ => None,
+        if !new {
+            return None;
+        }
+        texts.into_iter().flat_map(AnyText::references).find_map(|reference| match reference.path.as_slice() {
+            [root, step, ..] if root == "outputs" || root == "outcomes" => {
+                let later = !self.steps.contains_key(step) && self.runbook.step(step).is_some();
+                (later || self.is_beside(step)).then_some(step.as_str())
             }
+            [root, other, ..] if root == "vars" => self.read_by(other, seen),
+            _ => None,
         })
     }
 

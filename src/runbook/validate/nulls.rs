@@ -125,9 +125,11 @@ impl Nulls<'_> {
                 all.push(Why { words, unless: Vec::new(), within: None, output: Some(name) });
             }
         }
-        for name in ["stdout", "stderr", "value", "exit"].into_iter().filter(|_| step.flow.terminal) {
-            let words = format!("`{}` runs at a terminal, or by hand", step.id.value);
-            all.push(Why { words, unless: Vec::new(), within: None, output: Some(name.to_owned()) });
+        if step.flow.terminal {
+            for name in ["stdout", "stderr", "value", "exit"] {
+                let words = format!("`{}` runs at a terminal, or by hand", step.id.value);
+                all.push(Why { words, unless: Vec::new(), within: None, output: Some(name.to_owned()) });
+            }
         }
         if let StepBody::Gather(probes) = &step.body {
             for (name, _) in probes.iter().filter(|(_, probe)| probe.optional) {
@@ -148,7 +150,10 @@ impl Nulls<'_> {
 
     fn look(&self, text: &dyn AnyText) {
         let source = text.source();
-        let Some(context) = text.context().filter(|_| !source.span.is_nowhere()) else { return };
+        if source.span.is_nowhere() {
+            return;
+        }
+        let Some(context) = text.context() else { return };
         // a value by itself may be left out, or is kept as it is, where no shell reads it
         let trimmed = source.value.trim();
         let alone = trimmed.starts_with("{{") && trimmed.ends_with("}}") && trimmed.matches("{{").count() == 1;

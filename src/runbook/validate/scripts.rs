@@ -70,7 +70,9 @@ impl Check<'_> {
         let written =
             texts.iter().map(|(text, inserted)| text.len().saturating_sub(inserted.iter().map(Range::len).sum()));
         let bytes: usize = written.sum();
-        if let Some((first, _)) = texts.first().filter(|_| bytes > MAX_SCRIPT) {
+        if let Some((first, _)) = texts.first()
+            && bytes > MAX_SCRIPT
+        {
             let at = self.texts.locate(first, 0..first.chars().next().map_or(0, char::len_utf8));
             self.diags
                 .error("script", at, format!("the command has {bytes} bytes; the limit is {MAX_SCRIPT}"))
@@ -184,7 +186,13 @@ impl Check<'_> {
         let is_c = |word: &Text| word.source().starts_with('-') && word.source().ends_with('c');
         let text = match arguments.iter().position(is_c) {
             Some(option) => arguments.get(option + 1),
-            None => stdin.filter(|_| arguments.iter().all(|word| word.source().starts_with('-'))),
+            None => {
+                if arguments.iter().all(|word| word.source().starts_with('-')) {
+                    stdin
+                } else {
+                    None
+                }
+            }
         };
         let Some(text) = text.map(Text::source).filter(|text| !text.span.is_nowhere()) else { return };
         let script = ShellScript::of_template(text);

@@ -127,7 +127,7 @@ impl<'a> Selectors<'a> {
     pub(super) fn size(&self, selector: &Selector, sizes: &IndexMap<String, usize>) -> Option<usize> {
         let known = |used: &str| !self.inventory.look_up(used).is_empty() || sizes.contains_key(used);
         let decided = !selector.is_broken() && selector.names().iter().all(|used| known(&used.value));
-        selector.resolve(self).ok().filter(|_| decided).map(|hosts| hosts.len())
+        if decided { selector.resolve(self).ok().map(|hosts| hosts.len()) } else { None }
     }
 
     pub(super) fn check(&self, selector: &Selector) {

@@ -216,7 +216,10 @@ impl Check<'_> {
 
     /// A step that ends with `cd`, `export` or `source` was meant for the commands after it.
     fn last_line(&self, command: &Command<'_>, later: &[Command<'_>]) {
-        let Some(last) = command.state.ends_with.as_ref().filter(|_| command.probe.is_none()) else { return };
+        if command.probe.is_some() {
+            return;
+        }
+        let Some(last) = command.state.ends_with.as_ref() else { return };
         let Some(next) = later.iter().find(|other| other.step.id != command.step.id) else { return };
         let (is_repeated, help) = match last.name.as_str() {
             "cd" | "pushd" => (
@@ -262,8 +265,11 @@ fn variables<'a>(command: &'a Command<'a>, earlier: &'a [Command<'a>]) -> Vec<Lo
         let has = |other: &'a Command<'a>| {
             let set = other.state.sets.iter().rfind(|set| set.name == *name);
             let reads = other.state.needs.iter().any(|read| read.name == *name);
-            let loaded =
-                other.state.loads.as_ref().filter(|_| reads && !other.step.surroundings.env.contains_key(name));
+            let loaded = if reads && !other.step.surroundings.env.contains_key(name) {
+                other.state.loads.as_ref()
+            } else {
+                None
+            };
             Some((other, set.or(loaded)?))
         };
         let help = format!(
@@ -315,7 +321,10 @@ fn folder<'a>(command: &'a Command<'a>, earlier: &'a [Command<'a>]) -> Option<Lo
     let hosts = step.flow.run_on.as_ref().or(step.hosts.as_ref());
     let starts_at_root = hosts.and_then(Selector::single_name) != Some(HostName::CONTROLLER);
     let here = state.programs.iter().find(|program| program.name.starts_with("./"));
-    let here = here.filter(|_| starts_at_root && step.surroundings.cwd.is_none() && state.enters.is_none())?;
+    if !starts_at_root || step.surroundings.cwd.is_some() || state.enters.is_some() {
+        return None;
+    }
+    let here = here?;
     let entered = |other: &'a Command<'a>| Some((other, other.state.enters.as_ref()?));
     let earlier = earlier.iter().rev().find_map(entered)?;
     let help = "set `cwd:` on the step, or on a group around these steps".to_owned();

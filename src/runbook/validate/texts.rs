@@ -81,21 +81,23 @@ impl<'a> Texts<'a> {
     /// A text in which a final newline would become part of a word, a path or a name.
     pub(super) fn one_word(&self, text: &dyn AnyText, known: &Known<'_>) {
         let source = text.source();
-        for reference in text.references().iter().filter(|_| !source.span.is_nowhere()) {
-            // inside another helper, the author has dealt with it
-            let before = source.get(..reference.range.start).and_then(|before| before.rsplit_once("{{"));
-            let behind = source.get(reference.range.end..).unwrap_or_default().trim_start_matches(['~', ' ', ')']);
-            let is_inserted = before.is_some_and(|(_, head)| match head.trim_matches(['~', ' ', '(']) {
-                "" | "raw" => behind.starts_with("}}") || behind.starts_with("??"),
-                head => head == "default",
-            });
-            if is_inserted
-                && let Some(help) = values::without_newline(reference, known)
-                && !is_printed(text, &reference.range)
-            {
-                let message = format!("`{}` is inserted with its final newline", reference.dotted());
-                let at = self.locate(source, reference.range.clone());
-                self.diags.warning("final-newline", at, message).help(help);
+        if !source.span.is_nowhere() {
+            for reference in text.references().iter() {
+                // inside another helper, the author has dealt with it
+                let before = source.get(..reference.range.start).and_then(|before| before.rsplit_once("{{"));
+                let behind = source.get(reference.range.end..).unwrap_or_default().trim_start_matches(['~', ' ', ')']);
+                let is_inserted = before.is_some_and(|(_, head)| match head.trim_matches(['~', ' ', '(']) {
+                    "" | "raw" => behind.starts_with("}}") || behind.starts_with("??"),
+                    head => head == "default",
+                });
+                if is_inserted
+                    && let Some(help) = values::without_newline(reference, known)
+                    && !is_printed(text, &reference.range)
+                {
+                    let message = format!("`{}` is inserted with its final newline", reference.dotted());
+                    let at = self.locate(source, reference.range.clone());
+                    self.diags.warning("final-newline", at, message).help(help);
+                }
             }
         }
     }

@@ -56,7 +56,9 @@ fn check_step(step: &Step, scope: Option<Span>, diags: &Diagnostics) {
         }
         StepBody::Action(action) if action.effect() != RerunEffect::Reads => match &step.undo {
             UndoStrategy::List(_) if step.undo.has_auto() && !action.undoes_itself() => {
-                if let Some(scope) = scope.filter(|_| !diags.has_errors_within(step.span)) {
+                if let Some(scope) = scope
+                    && !diags.has_errors_within(step.span)
+                {
                     let message = format!("`{}` cannot be undone automatically", action.key());
                     diags
                         .error("no-undo", step.id.span, message)

@@ -114,9 +114,9 @@ fn possible(path: &[&str], known: &Known<'_>) -> Option<PossibleValues> {
             match (&step.body, gathered(step, name)) {
                 (StepBody::Gate(Gate { wants: GateInput::Answer { limits, .. }, .. }), _) => of_limits(limits),
                 (_, Some(probe)) => {
-                    parsed(probe.parse.as_ref().filter(|_| probe.value.is_none() && probe.invoked().is_some()))
+                    parsed(if probe.value.is_none() && probe.invoked().is_some() { probe.parse.as_ref() } else { None })
                 }
-                _ => parsed(step.parse.as_ref().filter(|_| *name == "value")),
+                _ => parsed(if *name == "value" { step.parse.as_ref() } else { None }),
             }
         }
         _ => None,

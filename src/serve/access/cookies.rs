@@ -36,7 +36,8 @@ impl Cookies {
         };
         // cookies ignore ports, and two tunnels to localhost must not log each other out
         let port = headers.get(HOST).and_then(|host| host.to_str().ok()?.rsplit_once(':')?.1.parse::<u16>().ok());
-        let suffix = port.filter(|_| site.accepts_links()).map(|port| format!("-{port}")).unwrap_or_default();
+        let suffix = if site.accepts_links() { port.map(|port| format!("-{port}")) } else { None };
+        let suffix = suffix.unwrap_or_default();
         let lines: Vec<_> =
             headers.get_all(COOKIE).iter().map(|line| String::from_utf8_lossy(line.as_bytes())).collect();
         let cookie = |purpose: &str| {

@@ -83,7 +83,10 @@ fn accept_grafana(parts: &mut Parts) {
     let bearer = || {
         let (scheme, login) = header(&parts.headers, "authorization").split_once(' ')?;
         let login = String::from_utf8(STANDARD.decode(login.trim()).ok()?).ok()?;
-        let (_, token) = login.split_once(':').filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
+        if !scheme.eq_ignore_ascii_case("basic") {
+            return None;
+        }
+        let (_, token) = login.split_once(':')?;
         HeaderValue::from_str(&format!("Bearer {token}")).ok()
     };
     if let Some(bearer) = bearer() {
@@ -185,7 +188,10 @@ fn check_csrf(caller: Option<&Caller>, headers: &HeaderMap, body: &[u8]) -> Resu
     if matches!(header(headers, "sec-fetch-site"), "cross-site" | "same-site") {
         return Err(forbidden("this request comes from another site"));
     }
-    let Some(Caller { csrf, .. }) = caller.filter(|_| bearer(headers).is_none()) else { return Ok(()) };
+    if bearer(headers).is_some() {
+        return Ok(());
+    }
+    let Some(Caller { csrf, .. }) = caller else { return Ok(()) };
     let field = url::form_urlencoded::parse(body).find(|(name, _)| name == "csrf");
     if secrets::same(header(headers, "x-csrf-token"), csrf) || field.is_some_and(|(_, sent)| secrets::same(&sent, csrf))
     {

@@ -34,7 +34,10 @@ impl MountPath {
 
     /// The address as routes know it. One without the path stays: some proxies take it off, and programs may call directly.
     pub(super) fn strip(&self, uri: &Uri) -> Option<Uri> {
-        let rest = uri.path_and_query()?.as_str().strip_prefix(&self.0).filter(|_| !self.0.is_empty())?;
+        let rest = uri.path_and_query()?.as_str().strip_prefix(&self.0)?;
+        if self.0.is_empty() {
+            return None;
+        }
         match rest.bytes().next() {
             Some(b'/') => rest.parse().ok(),
             Some(b'?') | None => format!("/{rest}").parse().ok(),

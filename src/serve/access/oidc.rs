@@ -157,8 +157,8 @@ impl OidcProvider {
     async fn person(&self, token: Value, userinfo: Option<&str>, access_token: &str) -> Result<UserLogin, OidcError> {
         let (name_claim, groups_claim) = claim_names(&self.settings);
         let (mut claims, mut failure) = (IdentityClaims(vec![token]), None);
-        if let Some(url) =
-            userinfo.filter(|_| claims.name(name_claim).is_err() || claims.groups(groups_claim).is_none())
+        if let Some(url) = userinfo
+            && (claims.name(name_claim).is_err() || claims.groups(groups_claim).is_none())
         {
             match self.userinfo(url, access_token).await {
                 Ok(more) if more["sub"] == claims.0[0]["sub"] => claims.0.push(more),

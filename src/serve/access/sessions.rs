@@ -93,5 +93,5 @@ pub async fn new_link(journal: &Journal, name: String) -> Result<Option<String>,
 pub(super) async fn use_link(journal: &Journal, secret: &str) -> Result<Option<UserLogin>, JournalError> {
     let Some(document) = journal.get(LINKS, &key(secret)).await? else { return Ok(None) };
     let is_first = journal.swap(LINKS, &key(secret), Some(&document), None).await?;
-    Ok(unexpired(document, LINK_LASTS).filter(|_| is_first))
+    Ok(if is_first { unexpired(document, LINK_LASTS) } else { None })
 }

@@ -167,8 +167,10 @@ fn roles(settings: &ServeSettings, diags: &Diagnostics) {
                 known("user", user, &all_users, diags);
             }
         }
-        for group in groups.iter().filter(|_| all_are_known) {
-            known("group", group, &all_groups, diags);
+        if all_are_known {
+            for group in groups.iter() {
+                known("group", group, &all_groups, diags);
+            }
         }
     }
 }

@@ -70,7 +70,9 @@ pub async fn page(call: ApiCall, query: EventQuery) -> Result<EventPage, HttpPro
     let first = app.stopping.run_until_cancelled(tokio::time::timeout(WAIT, follower.next())).await;
     let Some(Ok(first)) = first else { return Ok(page) };
     let (mut next, mut bytes) = (first.map_err(problem)?, 0);
-    while let Some(event) = next.filter(|_| bytes < PAGE_BYTES) {
+    while let Some(event) = next
+        && bytes < PAGE_BYTES
+    {
         bytes += serde_json::to_string(&event).map_or(0, |json| json.len());
         page.events.push(refloat_report::masked_event(&event).into_owned());
         next = follower.next().now_or_never().and_then(Result::ok).flatten();

@@ -160,7 +160,9 @@ impl JobLauncher {
     }
 
     fn command_line(&self, verb: &str, mut options: Vec<String>, operands: Vec<PathBuf>) -> Vec<OsString> {
-        if let Some(file) = self.settings.become_pass_file.as_ref().filter(|_| verb != "drill") {
+        if let Some(file) = self.settings.become_pass_file.as_ref()
+            && verb != "drill"
+        {
             options.push(format!("--become-pass-file={file}"));
         }
         let words = [verb.to_owned()].into_iter().chain(options).chain(["--".to_owned()]);
@@ -252,11 +254,11 @@ impl JobLauncher {
         let (job, Progress { sessions, finished, .. }) = (&record.job, progress);
         let plan = if let JobWork::Run { plan, .. } = &job.work { Some(plan.clone()) } else { None };
         let (diagnosis, server) = (matches!(job.work, JobWork::Diagnose { .. }), self.server(&job.work).await);
-        let channels = self
-            .channels
-            .current()
-            .filter(|_| matches!(job.work.lane(), Lane::Checks | Lane::Diagnoses))
-            .map(|all| all.hand_over());
+        let channels = if matches!(job.work.lane(), Lane::Checks | Lane::Diagnoses) {
+            self.channels.current().map(|all| all.hand_over())
+        } else {
+            None
+        };
         let assignment = JobAssignment {
             label: job.label(),
             run: record.run.clone(),
@@ -284,7 +286,7 @@ impl JobLauncher {
             return Ok(End::error(ReasonCode::ControllerError, format!("its process was killed ({status})")));
         };
         let errors = timeout(LAST_WORDS, errors).await.ok().and_then(Result::ok);
-        Ok(End { exit: exit.try_into().ok(), error: errors.flatten().filter(|_| exit != 0) })
+        Ok(End { exit: exit.try_into().ok(), error: if exit == 0 { None } else { errors.flatten() } })
     }
 }
 

@@ -61,7 +61,9 @@ pub(super) enum Next {
 /// `tried`: the processes of this delivery. `idle`: the time since the job was last seen in progress.
 pub(super) fn next(lane: Lane, progress: &Progress, tried: &[End], idle: Duration, resume_within: Duration) -> Next {
     let leave = |code, why: &str| Next::End(End::error(code, format!("the server does not resume this run: {why}")));
-    if let Some(by) = progress.cancelled.as_ref().filter(|_| progress.stage != Stage::Alive) {
+    if let Some(by) = progress.cancelled.as_ref()
+        && progress.stage != Stage::Alive
+    {
         return Next::End(End::cancelled(by));
     }
     match (&progress.stage, tried.last()) {

@@ -37,7 +37,8 @@ struct Other {
 fn former(mut others: Vec<Other>) -> Option<Other> {
     let is_alone = others.len() == 1;
     others.retain(|other| other.is_gone || (is_alone && other.is_left_behind));
-    others.pop().filter(|_| others.is_empty())
+    let found = others.pop();
+    if others.is_empty() { found } else { None }
 }
 
 /// Lets a project that is new to the journal take the names of its former self.

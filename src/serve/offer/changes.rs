@@ -50,9 +50,13 @@ impl Changes {
     }
 
     fn step(&mut self, step: &Step, scope: &mut Scope<'_>, is_approved: bool) -> bool {
-        if let Some(on) = step.flow.run_on.as_ref().or(step.hosts.as_ref()).filter(|_| step.changes_hosts()) {
+        if let Some(on) = step.flow.run_on.as_ref().or(step.hosts.as_ref())
+            && step.changes_hosts()
+        {
             let hosts = scope.candidates(on);
-            self.unapproved.extend(hosts.iter().filter(|_| !is_approved).cloned());
+            if !is_approved {
+                self.unapproved.extend(hosts.iter().cloned());
+            }
             self.all.extend(hosts);
         }
         for pick in step.picks() {

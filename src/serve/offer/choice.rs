@@ -38,7 +38,10 @@ impl RunbookChoice {
     pub fn unreadable(&self) -> Option<Diagnostic> {
         // the project takes a link that leads nowhere for no folder
         let folders = [PathBuf::from("runbooks"), project::runbooks_folder()];
-        let (folder, error) = folders.into_iter().filter(|_| self.named.is_empty()).find_map(first_unreadable)?;
+        if !self.named.is_empty() {
+            return None;
+        }
+        let (folder, error) = folders.into_iter().find_map(first_unreadable)?;
         let message = format!("cannot read the folder {}: {error}", folder.display());
         Some(
             warning("runbooks-unreadable", message)
@@ -88,5 +91,8 @@ pub(super) fn built_in() -> impl Iterator<Item = &'static (String, PathBuf)> {
 /// The runbooks of an area, such as `consul`. A file, folder or runbook of that name comes first.
 fn of_area(named: &Path) -> Option<Vec<PathBuf>> {
     let is_free = !named.exists() && !text::is_file(&project::find(named, ".yaml"));
-    Some(project::area_files(named.to_str().filter(|_| is_free)?)).filter(|files| !files.is_empty())
+    if !is_free {
+        return None;
+    }
+    Some(project::area_files(named.to_str()?)).filter(|files| !files.is_empty())
 }

@@ -133,7 +133,9 @@ async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str)
 
 /// What the run will do, in one line: by its own question, by the diagnosis that has proposed it, or by its name.
 fn lead(gate: &ApprovalView, clusters: &[ServedCluster]) -> Markup {
-    if let Some(asked) = gate.own_words().lines().next().filter(|_| !gate.by_rule) {
+    if let Some(asked) = gate.own_words().lines().next()
+        && !gate.by_rule
+    {
         return markdown::first_line(asked, &gate.markdown);
     }
     let is_it = |advised: &&AdvisedRecovery| {
@@ -170,7 +172,7 @@ fn question(gate: &ApprovalView, alone: bool) -> Markup {
         }
         dl.pairs.facts id=[alone.then_some("subject")] {
             // the params have a row of their own
-            @if let Some(words) = gate.changes.last().filter(|_| parts.is_none()) { dt { "changes" } dd { (prose(words)) } }
+            @if let Some(words) = gate.changes.last() && parts.is_none() { dt { "changes" } dd { (prose(words)) } }
             @if gate.params.iter().any(|param| is_given(&param)) { dt { "params" } dd { (params(gate.params.iter().filter(is_given))) } }
             // a rule asks about the whole run, and not about the first item of its first step
             @for (name, words) in facts(&SUBJECT).filter(|(name, _)| !gate.by_rule || !["item", "batch"].contains(&name.as_str())) { dt { (text(name)) } dd { code { (text(words)) } } }

@@ -64,16 +64,20 @@ fn cell(one: &ServedCluster, board: &Board) -> Markup {
 
 /// An old reading is never green.
 pub(super) fn mark(one: &ServedCluster) -> StatusMark {
-    one.state().filter(|_| one.is_in_trouble() || !one.outdated).map_or(StatusMark::Doubt, StatusMark::from)
+    if one.is_in_trouble() || !one.outdated {
+        one.state().map_or(StatusMark::Doubt, StatusMark::from)
+    } else {
+        StatusMark::Doubt
+    }
 }
 
 /// The time for which trouble has lasted.
 pub(super) fn lasting(one: &ServedCluster, now: Timestamp) -> Markup {
-    let since = one
-        .reading
-        .as_ref()
-        .filter(|_| one.is_in_trouble() && !one.outdated)
-        .map(|reading| Timestamp::from(reading.since));
+    let since = if one.is_in_trouble() && !one.outdated {
+        one.reading.as_ref().map(|reading| Timestamp::from(reading.since))
+    } else {
+        None
+    };
     html! {
         @if let Some(since) = since {
             " " span.lasting { (relative(since, &format!("for {}", ago(since, now).strip_suffix(" ago").unwrap_or("under 1 min")))) }

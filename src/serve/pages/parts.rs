@@ -83,7 +83,7 @@ pub(super) fn runs(folder: &ServedFolder, all: &[ListedRun], pick: bool) -> Mark
                                 " " span.pill.quiet { (text(&name)) }
                             }
                             // the reason of a check is the ID of its job
-                            @if let Some(reason) = run.reason.as_ref().filter(|_| run.kind() != "check") {
+                            @if let Some(reason) = run.reason.as_ref() && run.kind() != "check" {
                                 p.meta { (text(reason)) }
                             }
                         }

@@ -93,7 +93,7 @@ fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
         span.meta { " · " (relative(last.checked, &ago(last.checked, now))) }
         @if last.outdated { " " span.pill.doubt { @if changed { "files changed since" } @else { "outdated" } } }
         @if let Some(risk) = last.spoiled_by() { p { (text(&risk.message)) } }
-        @if let Some(reason) = last.reason.as_ref().filter(|_| !is_overtaken) {
+        @if let Some(reason) = last.reason.as_ref() && !is_overtaken {
             p.meta[last.state == Readiness::LeftOut] {
                 (text(reason)) @if last.more_reasons > 0 { span.meta { " (and " (last.more_reasons) " more)" } }
             }

@@ -115,7 +115,7 @@ impl Status {
             return html! { p.meta { "Answering needs the role " code { "run" } "." } };
         }
         let number = asked.question.to_string();
-        let before = typed.get("answer").filter(|_| typed.text("question") == number);
+        let before = if typed.text("question") == number { typed.get("answer") } else { None };
         let prompt = html! {
             @if !self.asks_value { "To continue, type " kbd { (text(&asked.expects)) } }
             @else if asked.expects == ExpectedAnswer::ANY { "Your answer" }

@@ -263,7 +263,7 @@ impl Forms<'_> {
     }
 
     fn reason(&self, form: &str, required: bool) -> Markup {
-        let before = self.typed.get("reason").filter(|_| self.was_sent(form));
+        let before = if self.was_sent(form) { self.typed.get("reason") } else { None };
         html! { label { "Reason" input name="reason" value=[before] required[required] autocomplete="off"; } }
     }
 

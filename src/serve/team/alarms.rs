@@ -98,8 +98,8 @@ impl App {
         }));
         let listings = self.listings.lock().clone();
         for name in self.folder.inventories().keys() {
-            if let Some(why) =
-                listings.get(name).and_then(|listing| listing.error.as_ref()).filter(|_| caller.knows(name))
+            if let Some(why) = listings.get(name).and_then(|listing| listing.error.as_ref())
+                && caller.knows(name)
             {
                 let subject = format!("The inventory {name} cannot be read");
                 all.push(Alarm::new(

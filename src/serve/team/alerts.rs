@@ -104,7 +104,8 @@ impl App {
         let alert = self.stored_alert(id).await?;
         caller.require(AccessRole::View, &alert.scope())?;
         // those of an earlier alert with these labels may still be stored
-        let findings = AlertStore::of(self).findings(id).await?.filter(|_| alert.looked.is_some());
+        let findings = AlertStore::of(self).findings(id).await?;
+        let findings = if alert.looked.is_some() { findings } else { None };
         Ok(AlertDetails { reason: alert.reason(), alert, findings })
     }
 

@@ -146,7 +146,9 @@ impl App {
             if claims.is_empty() || in_area(&entries, wanted).next().is_none() {
                 may_stray.push(alert);
             }
-            firing.extend(claims.into_iter().filter(|_| received.is_firing));
+            if received.is_firing {
+                firing.extend(claims.into_iter());
+            }
         }
         let (truncation, mut strays) = (notification.truncation(caller), self.misfits(caller, &may_stray, &entries));
         let is_truncated = truncation.firing;

@@ -126,7 +126,10 @@ impl App {
     /// None after `--limit` or `--from`: the same params would then do more than that run did. None if a secret
     /// is hidden inside of another param.
     fn same_subject(&self, run: &ListedRun, state: &RunState) -> Option<RunSubject> {
-        let given = &state.header().origin.as_ref().filter(|_| !run.partial)?.params;
+        if run.partial {
+            return None;
+        }
+        let given = &state.header().origin.as_ref()?.params;
         let params = given.iter().filter_map(|param| param.as_str().split_once('='));
         // the server reads secrets itself
         let params = params.filter(|(_, value)| *value != MASK);

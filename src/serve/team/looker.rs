@@ -136,7 +136,9 @@ impl AlertExaminer {
             notifier.queue(&app.journal, &[news::message(&group, &self.url, now)]).await?;
             for alert in group {
                 let mark = |record: &mut AlertRecord| {
-                    record.told.extend(alert.verdict.filter(|_| record.alert.since == alert.since));
+                    if record.alert.since == alert.since {
+                        record.told.extend(alert.verdict);
+                    }
                     record.told_at = Some(now);
                 };
                 AlertStore::of(app).change(&alert.id, mark).await?;

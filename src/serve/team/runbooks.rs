@@ -69,7 +69,7 @@ impl ParamField {
                 ValueType::Secret => Vec::new(),
                 _ => limits.values.iter().flatten().map(as_typed).collect(),
             },
-            default: param.default.as_ref().filter(|_| !secret).map(|tree| as_typed(&Value::as_written(tree))),
+            default: if secret { None } else { param.default.as_ref().map(|tree| as_typed(&Value::as_written(tree))) },
             required: param.default.is_none() && !limits.optional && param.env.is_none() && param.from.is_none(),
             secret,
             description: param.description.clone(),
@@ -97,7 +97,8 @@ impl App {
 
 fn details(file: &Path, inventories: Vec<String>) -> Result<RunbookDetails, HttpProblem> {
     let diags = Diagnostics::new();
-    let loaded = project::runbook(file, None, &mut Sources::default(), &diags).filter(|_| !diags.has_errors());
+    let loaded = project::runbook(file, None, &mut Sources::default(), &diags);
+    let loaded = if diags.has_errors() { None } else { loaded };
     let Some(project::LoadedRunbook { runbook: book, templates, .. }) = loaded else {
         let first = diags.into_sorted().into_iter().find(|one| one.severity == Severity::Error);
         let (first, file) = (first.map(|one| one.message).unwrap_or_default(), file.display());

@@ -42,7 +42,7 @@ impl App {
         // a store filters by area; the runs of other inventories are left out here, and more are read in their place
         loop {
             let page = self.journal.list(&filter).await?;
-            let oldest = page.last().filter(|_| Some(page.len()) == filter.limit).map(|run| run.run.clone());
+            let oldest = if Some(page.len()) == filter.limit { page.last().map(|run| run.run.clone()) } else { None };
             found.extend(page.into_iter().filter(|run| is_wanted(self.scope(run))));
             if oldest.is_none() || found.len() >= limit {
                 found.truncate(limit);

@@ -106,7 +106,7 @@ fn bring_back(DataCopy { host, path, .. }: &DataCopy, raft: Option<&ProductNames
 
 /// Shortens a line in its middle, since the innermost error comes last. A remark has the whole line.
 fn both_ends(line: &str) -> String {
-    let end = line.char_indices().rev().nth(WIDTH / 3 - 1).filter(|_| line.chars().count() > WIDTH);
+    let end = if line.chars().count() > WIDTH { line.char_indices().rev().nth(WIDTH / 3 - 1) } else { None };
     end.map_or(line.to_owned(), |(at, _)| shorten(line, WIDTH - WIDTH / 3) + &line[at..])
 }
 

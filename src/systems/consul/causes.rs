@@ -175,7 +175,7 @@ fn of_failed_requests(causes: &mut RaftFindings<'_, ConsulDetails>, is_flapping:
     causes.explain(Cause::REQUESTS_FAIL, &gossip::kept_out(servers));
     let Some(leader) = servers.named(advice.leader.as_ref()) else { return };
     if leader.serves != Some(ServingState::Ok) {
-        let error = leader_error(servers, Cause::REQUESTS_FAIL).filter(|_| !is_flapping);
+        let error = if is_flapping { None } else { leader_error(servers, Cause::REQUESTS_FAIL) };
         return error.into_iter().for_each(|error| causes.add_for_rest(error));
     }
     let says = |server: &ConsulServer, words: &[&str]| {

@@ -155,7 +155,7 @@ impl ConsulConfig {
             listens: self.bind.clone(),
             keyring: Some((format!("{data_dir}/serf/local.keyring"), digest(self.encrypt.as_deref()))),
             cert: self.rpc_cert.clone(),
-            ca: self.rpc_ca.clone().filter(|_| verifies),
+            ca: if verifies { self.rpc_ca.clone() } else { None },
             name: if self.verify_name == Some(true) { name } else { CertificateName::Any },
             ..ServerProfile::default()
         }

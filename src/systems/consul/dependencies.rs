@@ -105,7 +105,7 @@ pub(super) fn teller(servers: &[ConsulServer]) -> Option<usize> {
 pub(super) async fn read(host: &InspectedHost<'_>, server: &ConsulServer) -> ConsulDependencies {
     let (host, own) = (&anonymous(host), &server.own);
     let primary = own.config.primary_datacenter.as_deref().map(str::to_lowercase);
-    let primary = primary.filter(|_| own.secondary == Some(true) && own.datacenter.is_some());
+    let primary = if own.secondary == Some(true) && own.datacenter.is_some() { primary } else { None };
     let known = [own.datacenter.as_ref(), primary.as_ref()];
     let of_primary = async {
         let primary = read_datacenter(host, primary.clone()?).await;

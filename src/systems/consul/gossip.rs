@@ -90,8 +90,10 @@ pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
     found.add(&blocked, ConsulEvidence::GossipBlocked { leader: leader.name.clone(), closed });
     let has_failed = |server: &ConsulServer| leader.own.roster.as_ref().is_some_and(|all| all.has_failed(server));
     let failed = those(servers, has_failed).intersection(&left_out).without(&blocked);
-    for cause in [Cause::CATCHING_UP, Cause::NOT_SERVING].into_iter().filter(|_| !failed.is_empty()) {
-        found.add_detail(ConsulEvidence::FailedInGossip { cause, failed: failed.clone() });
+    if !failed.is_empty() {
+        for cause in [Cause::CATCHING_UP, Cause::NOT_SERVING] {
+            found.add_detail(ConsulEvidence::FailedInGossip { cause, failed: failed.clone() });
+        }
     }
 }
 

@@ -88,7 +88,10 @@ pub(super) async fn by_dns(
 async fn query(host: &InspectedHost<'_>, server: &ConsulServer) -> Option<String> {
     // a container may publish other ports
     let is_native = !server.own.in_pod && server.own.settings.launch.container.is_none();
-    let place = server.own.config.dns().filter(|_| server.settings_error.is_none() && is_native)?;
+    if server.settings_error.is_some() || !is_native {
+        return None;
+    }
+    let place = server.own.config.dns()?;
     let HostPort { host: address, port } = HostPort::split(&place);
     let domain = server.own.config.domain.as_deref().unwrap_or("consul");
     host.within(15).script(DNS, &[address, port, domain]).await.and_then(ScriptOutput::text).ok()

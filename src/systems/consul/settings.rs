@@ -175,7 +175,7 @@ impl Own<'_> {
         let data_dir = first([&vars.data_dir, &config.data_dir, &launch.data]);
         let data_dir = data_dir.unwrap_or_else(|| usual(all, |own| own.config.data_dir.clone(), "/var/lib/consul"));
         let tls = |var: &Option<String>, own: &Option<String>, needed: bool| {
-            var.clone().or(own.clone().filter(|_| needed && config.is_https()))
+            var.clone().or(if needed && config.is_https() { own.clone() } else { None })
         };
         let needs_cert = [config.verify_incoming, config.verify_incoming_https].contains(&Some(true));
         let site = datacenter.as_deref().unwrap_or("dc1");
@@ -231,7 +231,7 @@ impl Own<'_> {
             age_seconds: launch.age_seconds,
             raft_dir: format!("{data_dir}/raft"),
             settings_paths: distinct([&own.config_dir].into_iter().chain(&settings.files)),
-            settings_error: settings.error.clone().filter(|_| host.is_up()),
+            settings_error: if host.is_up() { settings.error.clone() } else { None },
             data_dir,
             own,
             ..ConsulServer::on(host, pod)
@@ -334,9 +334,9 @@ impl Own<'_> {
         let quick = client.within(5);
         let (leader, ()) = tokio::join!(quick.get("consul", "/v1/status/leader"), self.read_data(&mut server));
         server.own.mute = self.host.is_up() && matches!(leader, Err(NoAnswer::Unknown(_)));
-        server
-            .unknowns
-            .extend(leader.as_ref().err().filter(|_| server.own.mute).map(|why| format!("its API is mute: {why}")));
+        if server.own.mute {
+            server.unknowns.extend(leader.as_ref().err().map(|why| format!("its API is mute: {why}")));
+        }
         if self.is_whole() && config.data_dir.is_some() {
             server.profile = config.profile(&server.data_dir);
         }
@@ -377,7 +377,9 @@ impl Own<'_> {
         server.own.protocol =
             server.own.raft_protocol.as_ref().and_then(|text| text.parse().ok()).or(params.raft_protocol).unwrap_or(3);
 
-        if let Some(key) = params.canary_key.as_ref().filter(|_| checks.canary) {
+        if let Some(key) = params.canary_key.as_ref()
+            && checks.canary
+        {
             server.own.canary = holds(&client, &[&server.raft_dir, "key", key]).await;
         }
         let will_write = checks.token || params.will_write;
@@ -393,7 +395,7 @@ impl Own<'_> {
     /// Gives a server its name and addresses. The cluster tells those of a host that does not.
     fn place(&self, all: &[Self], server: &mut ConsulServer, member: &SerfMember, gossip: &[Peer]) {
         let Self { host, vars, config, settings } = self;
-        let hostname = settings.hostname.clone().filter(|_| config.data_dir.is_some() && self.is_whole());
+        let hostname = if config.data_dir.is_some() && self.is_whole() { settings.hostname.clone() } else { None };
         // Serf's snapshot has no Raft port, and does not tell servers from clients
         let there: Vec<&Peer> =
             gossip.iter().filter(|peer| host.is_called(&peer.ip) && peer.rpc_port.is_some()).collect();

@@ -88,7 +88,7 @@ impl RaftProduct for Consul {
 
     async fn status(host: &InspectedHost<'_>, server: &mut ConsulServer) -> ApiStatus {
         let stats = ask_if(!server.own.mute, RaftStats::ask(host, INFO)).await.and_then(Result::ok);
-        let told = server.own.told_leader.clone().filter(|_| server.running);
+        let told = if server.running { server.own.told_leader.clone() } else { None };
         ApiStatus {
             api: if stats.is_some() || told.is_some() { ApiState::Answers } else { ApiState::Silent },
             leader: stats.as_ref().map(|stats| stats.leader.clone()).filter(|at| !at.is_empty()).or(told),
@@ -100,7 +100,7 @@ impl RaftProduct for Consul {
         ExaminedServer {
             installed: server.own.installed || server.own.may_be_installed,
             running: server.running || server.own.may_run,
-            pid: server.pid.filter(|_| server.own.outsider.is_none()),
+            pid: if server.own.outsider.is_none() { server.pid } else { None },
             needs_bytes: if server.own.store == Some(ConsulLogStore::Wal) {
                 server.own.segment_bytes.unwrap_or(SEGMENT_BYTES)
             } else {
@@ -115,7 +115,8 @@ impl RaftProduct for Consul {
     }
 
     async fn ask_more(host: &InspectedHost<'_>, server: &mut ConsulServer, _: &[ConsulServer], _: Relations) {
-        if let Some(exit) = server.signs.exit.as_mut().filter(|_| server.status.api == ApiState::Silent)
+        if let Some(exit) = server.signs.exit.as_mut()
+            && server.status.api == ApiState::Silent
             && let Some(error) = exit.errors.iter().find(|error| mentions(error, &DOOMED))
         {
             exit.failed = Some(true);
@@ -238,7 +239,10 @@ async fn read_links(host: &InspectedHost<'_>, server: &mut ConsulServer, all: &[
     });
     // a follower whose disk hangs still confirms the leader
     let is_behind = all.iter().any(|other| other.reading.address == *leader && other.reading.log.index > log.index);
-    if let Some(index) = log.index.filter(|_| as_client && is_behind) {
+    if let Some(index) = log.index
+        && as_client
+        && is_behind
+    {
         let stays = host.with_env(&[("INFO", Some(INFO))]).within(120).script(LAG, &[&index.to_string()]).await;
         *serves = serves.filter(|serves| stays.is_ok() || *serves != ServingState::Ok);
         server.log_stalls = stays.is_ok_and(|printed| printed.exit == 0);

@@ -96,7 +96,8 @@ pub(super) fn is_whole_unread(servers: &[ConsulServer]) -> bool {
 fn claim_no_more(servers: &ConsulServers, found: &Findings, advice: &mut Advice) {
     let here = datacenter(servers);
     for (row, server) in advice.table.iter_mut().zip(servers.iter()) {
-        if let Some(what) = server.own.outsider.clone().filter(|_| server.own.datacenter.as_deref() != here)
+        if let Some(what) = server.own.outsider.clone()
+            && server.own.datacenter.as_deref() != here
             && !server.own.is_client
         {
             (row.voter, row.leader, row.why) = (None, None, what);

@@ -78,7 +78,9 @@ impl CopyHistory {
     pub fn of_etcd(log: &EtcdLog) -> Option<Self> {
         let last = RaftPosition { term: log.term?, index: log.index? };
         let mut marks = log.marks.clone();
-        marks.extend(log.mark.clone().filter(|_| log.snapshot == Some(0)).map(|mark| (START.to_owned(), mark)));
+        if log.snapshot == Some(0) {
+            marks.extend(log.mark.clone().map(|mark| (START.to_owned(), mark)));
+        }
         // the first entries are made of the settings, and are the same each time
         marks.retain(|place, _| !place.starts_with("1@"));
         (last.index > 0 || log.state == LogState::Empty).then(|| Self {

@@ -74,20 +74,22 @@ pub async fn read(
     for (site, list) in sites.iter().zip(&mut all) {
         let Some(Ok(list)) = list else { continue };
         if let Some(leader) = leader.filter(|leader| std::ptr::eq(leader.0, site)) {
-            list.end = site.reading.log.index.map(LogEnd::Index).filter(|_| context.copies);
+            list.end = if context.copies { site.reading.log.index.map(LogEnd::Index) } else { None };
             list.empty_start = suspects.iter().find_map(|run| empty_start(run, &copies, leader, &live));
         }
-        for copy in list.copies.iter_mut().filter(|_| context.copies) {
-            // Vault's database is a part of the log beside it
-            let is_its_log = |own: &DataCopy| {
-                own.path == copy.path
-                    || matches!(&own.form, CopyForm::Raft(at) if at.state_file.as_ref() == Some(&copy.path))
-            };
-            let log = copies
-                .iter()
-                .filter(|pair| pair.0.host == copy.host && is_its_log(pair.0))
-                .find_map(|pair| pair.1.as_ref());
-            judge(copy, log, &listed, live.as_ref().ok(), kept.as_ref());
+        if context.copies {
+            for copy in list.copies.iter_mut() {
+                // Vault's database is a part of the log beside it
+                let is_its_log = |own: &DataCopy| {
+                    own.path == copy.path
+                        || matches!(&own.form, CopyForm::Raft(at) if at.state_file.as_ref() == Some(&copy.path))
+                };
+                let log = copies
+                    .iter()
+                    .filter(|pair| pair.0.host == copy.host && is_its_log(pair.0))
+                    .find_map(|pair| pair.1.as_ref());
+                judge(copy, log, &listed, live.as_ref().ok(), kept.as_ref());
+            }
         }
     }
     all

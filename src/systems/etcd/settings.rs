@@ -59,13 +59,15 @@ async fn unfit(
     {
         return Some(EtcdProblem::NoService { name: wanted.unwrap_or("etcd").into() });
     }
-    for name in launch.others.iter().chain(&launch.service).filter(|_| wanted.is_none() && !launch.others.is_empty()) {
-        let is_on = host
-            .service(name)
-            .await
-            .map(|unit| if runs { unit.state == ServiceActivity::Running } else { unit.enabled == Some(true) });
-        if name.is_empty() || matches!(is_on, Err(NoAnswer::Unknown(_))) || is_on == Ok(service != Some(name)) {
-            return Some(EtcdProblem::SeveralMembers);
+    if wanted.is_none() && !launch.others.is_empty() {
+        for name in launch.others.iter().chain(&launch.service) {
+            let is_on = host
+                .service(name)
+                .await
+                .map(|unit| if runs { unit.state == ServiceActivity::Running } else { unit.enabled == Some(true) });
+            if name.is_empty() || matches!(is_on, Err(NoAnswer::Unknown(_))) || is_on == Ok(service != Some(name)) {
+                return Some(EtcdProblem::SeveralMembers);
+            }
         }
     }
     if let Some(why) = &found.error {
@@ -88,13 +90,13 @@ async fn client(host: &InspectedHost<'_>, vars: &EtcdVars, config: &EtcdConfig, 
     let is_asked = config.trusted_ca_file.is_some() || config.client_cert_auth == Some(true);
     let shown = |[usual, as_peer, of_peer]: [&Option<String>; 3]| {
         let file = if own.for_clients == Some(false) { as_peer.as_ref().or(of_peer.as_ref()) } else { usual.as_ref() };
-        file.filter(|_| is_asked).cloned()
+        if is_asked { file.cloned() } else { None }
     };
     let cert =
         vars.etcd_cert.clone().or(shown([&config.cert_file, &config.peer_client_cert_file, &config.peer_cert_file]));
     let key = vars.etcd_key.clone().or(shown([&config.key_file, &config.peer_client_key_file, &config.peer_key_file]));
     let cert_user = examine::certificate(host, cert.as_deref()).await.and_then(|certificate| certificate.common_name);
-    let url = vars.client_url.as_deref().or(local.or(advertised.split(',').next()).filter(|_| host.is_up()));
+    let url = vars.client_url.as_deref().or(if host.is_up() { local.or(advertised.split(',').next()) } else { None });
     EtcdClient { url: url.map(Into::into), ca: vars.etcd_ca.clone().or(file), cert, key, cert_user }
 }
 
@@ -133,9 +135,10 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
     let user = launch.user.clone().unwrap_or(if launch.found.is_some() { "root" } else { "etcd" }.into());
     let store = format!("{}/member", own.data_dir);
     let certs = [or(&config.cert_file, ""), or(&config.peer_cert_file, "")];
-    let pod =
-        launch.pid.map(|pid| pid.to_string()).or(launch.service.clone()).filter(|_| is_static).unwrap_or_default();
-    let args = [launch.program.as_deref().filter(|_| launch.container.is_none() || is_static).unwrap_or(""), &pod];
+    let pod = if is_static { launch.pid.map(|pid| pid.to_string()).or(launch.service.clone()) } else { None };
+    let pod = pod.unwrap_or_default();
+    let args =
+        [if launch.container.is_none() || is_static { launch.program.as_deref().unwrap_or("") } else { "" }, &pod];
     let files = certs.each_ref().map(|file| Some(file.as_str()).filter(|file| !file.is_empty()));
     let tools = host.script(TOOLS, &args);
     let unfit = unfit(host, found, config, wanted.as_deref());
@@ -149,10 +152,13 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
     let tool = |name: &str| {
         tools.as_ref().ok()?.lines().find_map(|line| line.strip_prefix(name)).filter(|value| !value.is_empty())
     };
-    let unknown =
-        tools.as_ref().err().filter(|_| host.is_up()).map(|why| EtcdProblem::ProgramsUnknown { why: why.clone() });
+    let unknown = if host.is_up() {
+        tools.as_ref().err().map(|why| EtcdProblem::ProgramsUnknown { why: why.clone() })
+    } else {
+        None
+    };
     let problems = [
-        tool("manifest=").filter(|_| !is_static).map(|file| EtcdProblem::StaticPod { file: file.into() }),
+        if is_static { None } else { tool("manifest=").map(|file| EtcdProblem::StaticPod { file: file.into() }) },
         unknown.clone().or(unfit),
         volume.error.clone().map(|why| EtcdProblem::Unread { what: "its volume", why }),
         volume.unmounted.clone().map(|path| EtcdProblem::NotMounted { path }),
@@ -162,7 +168,7 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
     own.problem = problems.into_iter().flatten().find(|_| host.is_up());
     own.expired = expired;
     own.client = client;
-    own.free_bytes = volume.free_bytes.filter(|_| volume.full != Some(true)).unwrap_or(0);
+    own.free_bytes = if volume.full == Some(true) { 0 } else { volume.free_bytes.unwrap_or(0) };
 
     let running = launch.running == Some(true);
     let Launch { pid, age_seconds, log, .. } = launch.clone();
@@ -173,7 +179,7 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
         user: user.clone(),
         unknown,
         kept: own.problem.as_ref().is_some_and(EtcdProblem::is_kept),
-        version: tool("version=").filter(|_| own.problem.is_none()).map(Into::into),
+        version: if own.problem.is_none() { tool("version=").map(Into::into) } else { None },
         path: tool("path=").map(Into::into),
         program: if is_static { tool("program=") } else { launch.program.as_deref() }.unwrap_or("etcd").into(),
         addresses: found.addresses.iter().filter(|_| is_read).map(|address| address.ip.clone()).collect(),

@@ -94,7 +94,7 @@ impl EtcdServer {
 
     /// The index up to which the sound database beside a damaged WAL has the data.
     pub(super) fn floor(&self) -> Option<u64> {
-        self.own.disk.applied.filter(|_| self.own.disk.state == LogState::Damaged && !self.live.works)
+        if self.own.disk.state == LogState::Damaged && !self.live.works { self.own.disk.applied } else { None }
     }
 
     pub(super) fn is_learner(&self) -> bool {
@@ -102,7 +102,11 @@ impl EtcdServer {
     }
 
     pub(super) fn members(&self) -> &[WalMember] {
-        self.own.disk.members.as_ref().filter(|_| self.live.members.is_empty()).unwrap_or(&self.live.members)
+        if self.live.members.is_empty() {
+            self.own.disk.members.as_ref().unwrap_or(&self.live.members)
+        } else {
+            &self.live.members
+        }
     }
 
     fn voters(&self) -> Vec<&String> {
@@ -239,7 +243,7 @@ impl EtcdServer {
             let spare = examine::volume(host, params.copy_to.as_deref().unwrap_or(SPARE_FOLDER), None).await;
             let is_missing = params.copy_to.is_some() && spare.exists == Some(false);
             self.spare_bytes =
-                Some(spare.free_bytes.filter(|_| !is_missing && spare.writable != Some(false)).unwrap_or(0));
+                Some(if !is_missing && spare.writable != Some(false) { spare.free_bytes.unwrap_or(0) } else { 0 });
         }
         self.examine(checks, false);
     }
@@ -305,7 +309,8 @@ impl EtcdServer {
         let is_spent = |copy| matches!(copy, LogState::Empty | LogState::Damaged);
         subject.needs_bytes = if is_spent(copy) { WAL_BYTES } else { 1 << 20 };
         // files that a recovery moves aside need not be readable
-        signs.denied = Some(Ok(subject.volume.denied.clone().filter(|_| copy == LogState::Read && !live.works)));
+        signs.denied =
+            Some(Ok(if copy == LogState::Read && !live.works { subject.volume.denied.clone() } else { None }));
         if !self.is_known() {
             subject.running = true;
             signs.exit = None; // nothing shows that it does not vote
@@ -314,7 +319,7 @@ impl EtcdServer {
             let api = if live.frozen && copy == LogState::Read { ApiState::Silent } else { ApiState::Answers };
             signs.api = if self.reading.ports.refused.contains(&own.address) { ApiState::Idle } else { api };
         }
-        let problem = own.problem.clone().filter(|_| !(live.works && own.settings.kept));
+        let problem = if live.works && own.settings.kept { None } else { own.problem.clone() };
         let barred = own.expired.clone().or(live.barred.then(|| live.why.clone()));
         let setup =
             problem.map(|why| (Cause::NOT_MANAGED, why.to_string())).or(barred.map(|why| (Cause::CERTIFICATE, why)));
@@ -381,12 +386,11 @@ impl EtcdServer {
         reading.serves = *serves;
         reading.ports = so_far.ports.clone();
         reading.marks = so_far.marks.clone();
-        reading.why = own
-            .problem
-            .as_ref()
-            .map(EtcdProblem::to_string)
-            .or(reading.why)
-            .filter(|_| so_far.role != ServerRole::Outsider);
+        reading.why = if so_far.role == ServerRole::Outsider {
+            None
+        } else {
+            own.problem.as_ref().map(EtcdProblem::to_string).or(reading.why)
+        };
         // beside three or five voters, one more vote would make up for no further failure
         let voters = those(all, |other| other.reading.role != ServerRole::Outsider && !other.is_learner()).len();
         reading.role =

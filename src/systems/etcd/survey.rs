@@ -129,7 +129,10 @@ fn salvage(all: &[EtcdServer]) -> Option<EtcdSalvage> {
         all.iter().rev().filter(|server| server.is_known()).filter_map(|server| Some((server.floor()?, server)));
     // the indexes of two clusters cannot be compared
     let clusters = distinct(sound.clone().filter_map(|(_, server)| server.own.disk.cluster.as_ref()));
-    let (index, best) = sound.max_by_key(|(index, _)| *index).filter(|_| clusters.len() <= 1)?;
+    if clusters.len() > 1 {
+        return None;
+    }
+    let (index, best) = sound.max_by_key(|(index, _)| *index)?;
     let is_newest = all.iter().filter(|server| server.is_copy()).all(|server| server.own.disk.index < Some(index));
     is_newest.then(|| EtcdSalvage {
         host: best.reading.name.clone(),

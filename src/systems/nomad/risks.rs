@@ -61,7 +61,11 @@ async fn describe<'a>(host: &InspectedHost<'a>, server: &NomadServer) -> risks::
         Some(SharedSetting::next("acl.enabled", acls.to_string())),
         Some(SharedSetting::next("tls.rpc", is_on(&config.tls_rpc_on).to_string())),
         config.encrypt.as_deref().map(|key| SharedSetting::next("The digest of encrypt", digest(Some(key)))),
-        config.expect.as_ref().filter(|_| !bootstraps).map(|count| SharedSetting::next("bootstrap_expect", count)),
+        if bootstraps {
+            None
+        } else {
+            config.expect.as_ref().map(|count| SharedSetting::next("bootstrap_expect", count))
+        },
     ];
     risks::RiskSubject {
         data: Some((server.data_dir.clone(), server.volume.clone())),

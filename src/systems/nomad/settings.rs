@@ -110,11 +110,11 @@ async fn read_own(host: &InspectedHost<'_>, vars: &NomadVars) -> NomadServer {
     server.age_seconds = settings.launch.age_seconds;
     server.own = NomadDetails { settings, config: config.clone(), node_name, ..server.own };
     let has_tls = is_on(&config.https_on) || is_on(&config.tls_rpc_on);
-    let [ca, cert, key] = [config.ca, config.cert, config.key].map(|file| file.filter(|_| has_tls));
+    let [ca, cert, key] = [config.ca, config.cert, config.key].map(|file| if has_tls { file } else { None });
     let mut name = (has_tls && is_on(&config.verify_name_on)).then(|| format!("server.{region}.nomad"));
     let mut url = "http://127.0.0.1:4646".to_owned();
     if server.own.is_server && is_whole {
-        let [ca, cert] = [&ca, &cert].map(|file| file.clone().filter(|_| is_on(&config.tls_rpc_on)));
+        let [ca, cert] = [&ca, &cert].map(|file| if is_on(&config.tls_rpc_on) { file.clone() } else { None });
         let keyring = Some((format!("{}/serf.keyring", server.data_dir), digest(config.encrypt.as_deref())));
         let name = name.clone().map_or(CertificateName::Any, CertificateName::Required);
         server.profile =
@@ -160,7 +160,7 @@ async fn complete(
 ) -> NomadServer {
     let mut server = read.clone();
     let NomadDetails { settings, .. } = &read.own;
-    let like = usual.filter(|_| !read.own.is_server).unwrap_or(read);
+    let like = if read.own.is_server { read } else { usual.unwrap_or(read) };
     let is_whole = settings.error.is_none();
     let launch = if read.own.is_server || !is_whole { settings.launch.clone() } else { Launch::default() };
     let NomadDetails { settings: theirs, gossip, .. } = usual.map(|usual| usual.own.clone()).unwrap_or_default();

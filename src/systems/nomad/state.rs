@@ -104,7 +104,7 @@ impl RaftProduct for Nomad {
     fn subject(server: &NomadServer) -> ExaminedServer {
         ExaminedServer {
             store: server.data_dir.clone(),
-            pid: server.pid.filter(|_| server.running && server.own.other_region.is_none()),
+            pid: if server.running && server.own.other_region.is_none() { server.pid } else { None },
             ..server.subject()
         }
     }
@@ -114,7 +114,9 @@ impl RaftProduct for Nomad {
     }
 
     async fn ask_more(host: &InspectedHost<'_>, server: &mut NomadServer, _: &[NomadServer], (): ()) {
-        if let Some(stats) = server.status.stats.as_ref().filter(|_| !server.has_read_disk) {
+        if let Some(stats) = server.status.stats.as_ref()
+            && !server.has_read_disk
+        {
             server.disk.log = stats.told_log();
             server.has_data = super::settings::has_data(server, server.disk.state);
         }
@@ -136,12 +138,9 @@ impl RaftProduct for Nomad {
     fn observe(server: &NomadServer, all: &[NomadServer], usual: ProductObservations) -> ProductObservations {
         let is_missing = server.own.in_charge.is_none() && !(server.own.is_server && server.has_service);
         let missing = is_missing.then(|| (Cause::NOT_INSTALLED, "no service runs a Nomad server".to_owned()));
-        let setup = server
-            .settings_error
-            .clone()
-            .filter(|_| !server.own.is_server)
-            .map(|why| (Cause::SETTINGS, why))
-            .or(missing);
+        let setup =
+            if server.own.is_server { None } else { server.settings_error.clone().map(|why| (Cause::SETTINGS, why)) };
+        let setup = setup.or(missing);
         let mut observed =
             ProductObservations { ending: ending(server.signs.failure().unwrap_or_default(), server), setup, ..usual };
         if server.own.bootstraps

@@ -79,7 +79,7 @@ fn unanswered_seconds(server: &PostgresServer) -> u64 {
     };
     let series =
         server.signs.exit.iter().flat_map(|log| &log.groups).filter(is_series).map(|group| group.first_seconds);
-    series.chain(server.connecting_seconds).max().filter(|_| !server.upstream_answers).unwrap_or(0)
+    if server.upstream_answers { 0 } else { series.chain(server.connecting_seconds).max().unwrap_or(0) }
 }
 
 /// The state of the election, while no server leads.
@@ -127,7 +127,7 @@ fn leaderless_seconds(electors: &ServerSet<'_>, settings: PatroniSettings) -> Op
         let rules = &server.patroni.as_ref().filter(|own| server.answers && !own.rules.ignores_leader)?.rules;
         if server.upstream.is_empty() { rules.settings_age } else { Some(0) }
     };
-    electors.each(since).into_iter().flatten().min().filter(|_| !settings.is_standby_cluster)
+    if settings.is_standby_cluster { None } else { electors.each(since).into_iter().flatten().min() }
 }
 
 impl PatroniElection {
@@ -151,7 +151,7 @@ impl PatroniElection {
         let is_listed = readings.iter().any(|reading| reading.rules.lists_members);
         let is_locked =
             if is_listed { lock_holder(view).is_some() } else { readings.iter().any(|reading| !reading.is_unlocked) };
-        let unasked = lock_holder(view).filter(|_| !view.managed.any(|server| has_lock(view, server)));
+        let unasked = if view.managed.any(|server| has_lock(view, server)) { None } else { lock_holder(view) };
         if let Some((holder, sign)) = unasked.zip(LeaderSign::of(&electors, settings)) {
             return Some(Self::Renewed { holder: holder.into(), sign });
         }

@@ -35,7 +35,10 @@ fn describe<'a>(host: &InspectedHost<'a>, server: &PostgresServer, said: &Said) 
     let none = ScriptLines::default();
     let lines = said.as_ref().unwrap_or(&none);
     let file = |name| {
-        let file = lines.get::<String>(name).filter(|_| lines.has("ssl", "on"))?;
+        if !lines.has("ssl", "on") {
+            return None;
+        }
+        let file = lines.get::<String>(name)?;
         Some(std::path::Path::new(&server.data).join(file).display().to_string())
     };
     let value = |name| Some(SharedSetting::now(name, lines.get::<String>(name)?));

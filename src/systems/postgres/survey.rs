@@ -248,7 +248,7 @@ fn of_copies(
     );
     found.add(
         writers.names().only_if(writers.0.len() > 1),
-        PostgresEvidence::TwoPrimaries { newest: head.first_name().filter(|_| !rivals.some()) },
+        PostgresEvidence::TwoPrimaries { newest: if rivals.some() { None } else { head.first_name() } },
     );
     found.add(
         ahead.names().only_if(ahead.but(&[overwritten, skipped]).some() && writers.0.len() == 1),
@@ -418,7 +418,9 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
         looping.but(&[&crashed]).names(),
         PostgresEvidence::CrashLoop { way: without(view, advice, looping.one()) },
     );
-    if let Some(obstacle) = view.obstacle(newest.one()).filter(|_| advice.needs_primary) {
+    if let Some(obstacle) = view.obstacle(newest.one())
+        && advice.needs_primary
+    {
         found.add(newest.names(), PostgresEvidence::CannotLead { obstacle });
     }
     found.add(absent.names(), PostgresEvidence::NotInstalled);

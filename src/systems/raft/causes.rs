@@ -126,7 +126,9 @@ impl<'a, D> RaftFindings<'a, D> {
 
     pub fn finish(mut self) -> Findings {
         let leaders = self.advice.cause(Cause::TWO_LEADERS);
-        if let Some(sides) = agreement::unrelated(self.servers, leaders).filter(|_| !self.were_one) {
+        if let Some(sides) = agreement::unrelated(self.servers, leaders)
+            && !self.were_one
+        {
             // all other findings take these servers for one cluster
             let mut found = Findings::default();
             found.add(leaders, DisagreementEvidence::Unrelated { sides });

@@ -145,7 +145,10 @@ pub async fn check(hosts: &[InspectedHost<'_>], servers: Vec<(&mut ServerReading
     let may_elect = readings.iter().all(|reading| !is_peer(reading) || reading.leader.is_none())
         && readings.iter().filter(|reading| is_copy(reading)).count() > 1;
     let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, reading), profile)| async move {
-        let Some(at) = profile.raft_log().filter(|_| may_elect && is_copy(reading)) else { return RaftLog::default() };
+        if !may_elect || !is_copy(reading) {
+            return RaftLog::default();
+        }
+        let Some(at) = profile.raft_log() else { return RaftLog::default() };
         // a disk may hang, and a recovery reads the log again
         host.within(if is_survey { 10 } else { 120 }).fact(at.tail()).await.log
     });
@@ -187,7 +190,7 @@ fn shares_address(reading: &ServerReading, all: &[ServerReading]) -> bool {
 }
 
 fn own_address(reading: &ServerReading) -> Option<&String> {
-    reading.address.as_ref().filter(|_| !reading.address_guessed)
+    if reading.address_guessed { None } else { reading.address.as_ref() }
 }
 
 /// Why no peer can use its address. Servers on one machine may all have loopback addresses.
@@ -206,7 +209,7 @@ fn address_fault(reading: &ServerReading, profile: &ServerProfile, all: &[Server
     } else if shares_address(reading, all) {
         Some(format!("it advertises {own}, as another server does"))
     } else {
-        listens.filter(|_| is_refused).map(|ip| format!("it advertises {own}, and listens only on {ip}"))
+        if is_refused { listens.map(|ip| format!("it advertises {own}, and listens only on {ip}")) } else { None }
     }
 }
 
@@ -238,7 +241,7 @@ pub fn compare(readings: &mut [ServerReading], profiles: &[ServerProfile], found
         let serving = all.iter().zip(profiles).filter(|(other, _)| serves(other)).map(|(_, profile)| profile);
         let is_like_them = profile.other_version(serving).is_none();
         // Raft may have given the ID to the copy, so both are named
-        let twin = own.id.as_ref().filter(|_| found.iter().filter(|other| other.id == own.id).count() > 1);
+        let twin = if found.iter().filter(|other| other.id == own.id).count() > 1 { own.id.as_ref() } else { None };
         let keyring = profile.keyring.as_ref().map_or("its keyring", |(file, _)| file);
         let faults = [
             (Cause::ADDRESS, address_fault(reading, profile, all)),
@@ -251,12 +254,14 @@ pub fn compare(readings: &mut [ServerReading], profiles: &[ServerProfile], found
                 has_other_key(own, found)
                     .then(|| format!("its gossip key differs; copy {keyring} from a sound server")),
             ),
-            (Cause::CERTIFICATE, own.tls.fault(&tls).filter(|_| !serves(reading))),
+            (Cause::CERTIFICATE, if serves(reading) { None } else { own.tls.fault(&tls) }),
         ];
-        if let Some((code, why)) =
-            faults.into_iter().find_map(|(code, why)| Some((code, why?))).filter(|_| !has_crashed)
+        if let Some((code, why)) = faults.into_iter().find_map(|(code, why)| Some((code, why?)))
+            && !has_crashed
         {
-            unusable.extend(reading.address.clone().filter(|_| code == Cause::ADDRESS));
+            if code == Cause::ADDRESS {
+                unusable.extend(reading.address.clone());
+            }
             reading.serves = reading.serves.or((code == Cause::CERTIFICATE).then_some(ServingState::Refused));
             reading.obstacle = Some(code.into());
             reading.why = Some(why);

@@ -32,7 +32,9 @@ pub(super) fn add<D>(causes: &mut RaftFindings<'_, D>) {
             lost: all_but(server, advice),
         });
     } else if let Some(next) = servers.named(advice.newest.as_ref()).filter(|next| next.profile.raft_log().is_some())
-        && let Some(index) = next.log.index.filter(|_| advice.force.hosts.is_empty() && !advice.leads)
+        && let Some(index) = next.log.index
+        && advice.force.hosts.is_empty()
+        && !advice.leads
     {
         let (server, lost) = (next.name.clone(), all_but(&next.name, advice));
         causes.add_detail(WayOn::NextCopy { product, server, index, lost });

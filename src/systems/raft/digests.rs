@@ -46,8 +46,10 @@ impl DigestQuestions {
             |reading: &ServerReading| reading.role != ServerRole::Outsider && reading.serves == Some(ServingState::Ok);
         let mut serving: Vec<_> = hosts.iter().zip(&mut *readings).filter(|(_, reading)| serves(reading)).collect();
         let are_one = serving.len() > 1 && serving.iter().all(|(_, reading)| reading.leader == serving[0].1.leader);
-        let Some(common) = serving.iter().filter_map(|(_, reading)| reading.log.applied).min().filter(|_| are_one)
-        else {
+        if !are_one {
+            return;
+        }
+        let Some(common) = serving.iter().filter_map(|(_, reading)| reading.log.applied).min() else {
             return;
         };
         let digests = join_all(serving.iter().map(|(host, _)| (self.up_to)(host, common)).collect::<Vec<_>>()).await;

@@ -138,7 +138,8 @@ pub fn judge<D>(
     let advice = quorum::advise(&cluster);
 
     let recovery = Some(&earlier.forced.note.run).filter(|run| !run.is_empty()).unwrap_or(&context.run);
-    match read.joined.as_ref().filter(|_| back.is_among(&back.members)) {
+    let joined = if back.is_among(&back.members) { read.joined.as_ref() } else { None };
+    match joined {
         Some(Ok(run)) if run >= recovery => return (advice, LateFenceOutput::default()),
         Some(Err(NoAnswer::Unknown(why))) => refusals.add(CannotFence::JoinUnknown { why: why.clone() }),
         _ => {}

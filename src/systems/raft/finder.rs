@@ -77,7 +77,7 @@ async fn read_names(
     let table = host.script(NAMES, &[file, &places]).await.and_then(ScriptOutput::text).unwrap_or_default();
     for (at, name) in table.lines().skip(1).filter_map(|line| line.split_once(' ')) {
         // the members of its Raft are of its region, whatever its settings say now
-        let short = name.rsplit_once('.').filter(|_| !ending.is_empty()).map_or(name, |(short, _)| short);
+        let short = if ending.is_empty() { name } else { name.rsplit_once('.').map_or(name, |(short, _)| short) };
         for member in members
             .iter_mut()
             .chain(&mut hints.joins)
@@ -99,8 +99,11 @@ async fn entry<S: MemberFinder>(
     let host = &own.0;
     let (told, machine) = tokio::join!(S::tell(own, params), machine(host));
     let ServerAccount { id, address, mut members, gossip, snapshot, data, uses } = told?;
-    let name =
-        launch.service.clone().filter(|_| launch.pid.is_some() && launch.is_service() && launch.container.is_none());
+    let name = if launch.pid.is_some() && launch.is_service() && launch.container.is_none() {
+        launch.service.clone()
+    } else {
+        None
+    };
     let service = name.map(|name| RunningService { name, program: launch.program, data });
     hints.own = distinct([address].iter().chain(&hints.own));
     hints.gossip = gossip;

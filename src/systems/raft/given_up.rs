@@ -134,7 +134,8 @@ fn latest<D>(servers: &[RaftServer<D>]) -> Option<&GivenUpNote> {
 
 /// A server's note, once it has read the peers.json of that run.
 fn in_force<D>(server: &RaftServer<D>) -> Option<&GivenUpNote> {
-    server.given_up.note.as_ref()?.as_ref().ok().filter(|_| !is_pending(server))
+    let found = server.given_up.note.as_ref()?.as_ref().ok();
+    if is_pending(server) { None } else { found }
 }
 
 fn is_pending<D>(server: &RaftServer<D>) -> bool {

@@ -122,7 +122,12 @@ pub fn log(state: LogState, stats: Option<&RaftStats>, disk: &RaftLog) -> LogRea
         None => on_disk,
     };
     let servers = if state == LogState::Read { log.servers } else { Vec::new() };
-    LogReading { state: Some(kind(state)), servers, floor: log.floor.filter(|_| state == LogState::Damaged), ..log }
+    LogReading {
+        state: Some(kind(state)),
+        servers,
+        floor: if state == LogState::Damaged { log.floor } else { None },
+        ..log
+    }
 }
 
 pub fn members<'a>(servers: impl IntoIterator<Item = &'a refloat_facts::raft::RaftPeer>) -> Vec<RaftMember> {

@@ -144,7 +144,7 @@ async fn sizes<D>(host: &InspectedHost<'_>, server: &RaftServer<D>, params: &Saf
     let said = said.and_then(ScriptOutput::text)?;
     let all = |label| said.lines().filter_map(move |line: &str| line.strip_prefix(label));
     let number = |text: &str| text.trim().parse::<u64>().map_err(|_| NoAnswer::Unknown(format!("du said: {text}")));
-    let unfit = all("unfit ").next().filter(|_| params.safety_copy.is_some()).map(Into::into);
+    let unfit = if params.safety_copy.is_some() { all("unfit ").next().map(Into::into) } else { None };
     Ok(Sizes {
         data: number(said.lines().next().unwrap_or_default())?,
         raft: all("raft ").map(number).sum::<HostAnswer<u64>>()?,
@@ -235,7 +235,10 @@ impl RoomNeeds<'_> {
         if let Err(lack) = fits(self.reserved(server, sizes) + SPARE_KIB, sizes.free) {
             return Some(NoRoom::ToRecover { product: self.product, folder: server.data_dir.clone(), lack });
         }
-        let lack = self.place(server, sizes).err().filter(|_| is_copied)?;
+        if !is_copied {
+            return None;
+        }
+        let lack = self.place(server, sizes).err()?;
         let folder = self.params.folder(server);
         Some(match &sizes.unfit {
             Some(why) => NoRoom::UnfitFolder { folder, why: why.clone() },

@@ -50,7 +50,10 @@ pub async fn read(
     log: LogAt,
 ) -> SavedServer {
     let saved = host.services.get(service).and_then(|service| service.data.as_deref());
-    let Some(path) = saved.filter(|_| host.is_up() && reading.role != ServerRole::Outsider) else {
+    if !host.is_up() || reading.role == ServerRole::Outsider {
+        return SavedServer::default();
+    }
+    let Some(path) = saved else {
         return SavedServer::default();
     };
     let has_new_id = reading.id.as_ref().is_some_and(|id| {
@@ -75,7 +78,7 @@ pub async fn read(
             (log.state, log.index)
         }
     };
-    let index = index.filter(|_| state == LogState::Read);
+    let index = if state == LogState::Read { index } else { None };
     SavedServer { has_new_id, old_folder: Some(OldFolder { path: path.into(), in_use: data_dir.into(), index }) }
 }
 

@@ -28,7 +28,8 @@ pub(super) fn limit<D>(servers: &[RaftServer<D>]) -> u64 {
 /// The seconds for which a server has run without a leader, by its own figures or its log.
 fn leaderless<D>(server: &RaftServer<D>) -> Option<u64> {
     let told = server.status.stats.as_ref().and_then(|stats| stats.leaderless);
-    let seconds = |sign: Leaderless| server.age_seconds.filter(|_| sign.since_start).unwrap_or(sign.seconds);
+    let seconds =
+        |sign: Leaderless| if sign.since_start { server.age_seconds.unwrap_or(sign.seconds) } else { sign.seconds };
     let longest = told.into_iter().chain(server.profile.trouble.leaderless).map(seconds).max()?;
     Some(longest.min(server.age_seconds.unwrap_or(u64::MAX)))
 }
@@ -46,7 +47,7 @@ impl ElectionClock {
     pub fn of<D>(servers: &[RaftServer<D>], electors: &[String]) -> Self {
         let limit = limit(servers);
         let waited = |server: &RaftServer<D>| {
-            let seconds = leaderless(server).filter(|_| server.leader.is_none());
+            let seconds = if server.leader.is_none() { leaderless(server) } else { None };
             seconds.or(server.age_seconds.filter(|age| *age < limit))
         };
         let all: Vec<_> = servers.iter().filter(|server| server.is_in(electors)).map(waited).collect();

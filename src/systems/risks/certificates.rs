@@ -40,13 +40,15 @@ fn authorities(own: Option<&Certificate>, bundle: Option<&Certificate>) -> Vec<C
     trusted.sort_by_key(|link| Reverse(link.not_after.clone()));
     let path = tls::path(own.map_or(&[], |own| &own.chain), &trusted);
     // a bundle that has not issued it is for clients, and is good while one of its authorities is
-    let last = trusted.first().filter(|_| !path.iter().any(|link| trusted.contains(link)));
+    let last = if path.iter().any(|link| trusted.contains(link)) { None } else { trusted.first() };
     path.into_iter().skip(1).chain(last).cloned().collect()
 }
 
 pub(super) fn judge(server: &RiskSubject<'_>, read: &[(String, Certificate)], risks: &mut RiskFindings) {
     let name = [server.host.name];
-    if let Some(why) = server.doubt().filter(|_| read.is_empty()) {
+    if let Some(why) = server.doubt()
+        && read.is_empty()
+    {
         return risks.doubt(&[RiskCode::CertificateEnds, RiskCode::CaEnds], name, &why);
     }
     for CertificateFiles { cert, ca, .. } in &server.tls {

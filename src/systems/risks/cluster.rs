@@ -31,19 +31,21 @@ impl SharedSetting {
 /// Names the servers whose value is not that of most. Each name is reported once.
 pub(super) fn differences(servers: &[RiskSubject<'_>], risks: &mut RiskFindings) {
     let mut all: IndexMap<(&str, bool), IndexMap<&str, Vec<&str>>> = IndexMap::new();
-    for server in servers.iter().filter(|_| servers.len() > 1) {
-        let doubt = server.doubt();
-        // a setting that was not read looks like its default
-        let known = server.compared.iter().filter(|one| one.name == VERSION || doubt.is_none());
-        for SharedSetting { name, is_next, value } in known {
-            all.entry((name, *is_next)).or_default().entry(value).or_default().push(server.host.name);
-        }
-        if server.compared.iter().all(|one| one.name != VERSION) {
-            let why = doubt.clone().unwrap_or(UnjudgedReason::Untold("its version"));
-            risks.doubt(&[RiskCode::VersionsDiffer], [server.host.name], &why);
-        }
-        if let Some(why) = doubt {
-            risks.doubt(&[RiskCode::SettingsDiffer], [server.host.name], &why);
+    if servers.len() > 1 {
+        for server in servers.iter() {
+            let doubt = server.doubt();
+            // a setting that was not read looks like its default
+            let known = server.compared.iter().filter(|one| one.name == VERSION || doubt.is_none());
+            for SharedSetting { name, is_next, value } in known {
+                all.entry((name, *is_next)).or_default().entry(value).or_default().push(server.host.name);
+            }
+            if server.compared.iter().all(|one| one.name != VERSION) {
+                let why = doubt.clone().unwrap_or(UnjudgedReason::Untold("its version"));
+                risks.doubt(&[RiskCode::VersionsDiffer], [server.host.name], &why);
+            }
+            if let Some(why) = doubt {
+                risks.doubt(&[RiskCode::SettingsDiffer], [server.host.name], &why);
+            }
         }
     }
     let mut reported = IndexSet::new();
@@ -77,11 +79,13 @@ pub fn voters(readings: &[&ServerReading], risks: &mut RiskFindings) {
 
 /// Names the servers that would found a cluster of their own. `bootstraps` has an entry for each server.
 pub fn bootstrap(servers: &[RiskSubject<'_>], bootstraps: &[bool], risks: &mut RiskFindings) {
-    for (server, bootstraps) in servers.iter().zip(bootstraps).filter(|_| servers.len() > 1) {
-        if *bootstraps {
-            risks.add([server.host.name], RiskEvidence::Bootstraps { servers: servers.len() });
-        } else if let Some(why) = server.doubt() {
-            risks.doubt(&[RiskCode::BootstrapOn], [server.host.name], &why);
+    if servers.len() > 1 {
+        for (server, bootstraps) in servers.iter().zip(bootstraps) {
+            if *bootstraps {
+                risks.add([server.host.name], RiskEvidence::Bootstraps { servers: servers.len() });
+            } else if let Some(why) = server.doubt() {
+                risks.doubt(&[RiskCode::BootstrapOn], [server.host.name], &why);
+            }
         }
     }
 }

@@ -85,7 +85,7 @@ fn judge(
     // the product's own verdict counts more than that of our parser
     let is_accepted = verdict.is_some_and(|(_, printed)| printed.exit == 0);
     let malformed =
-        server.malformed.clone().filter(|_| !is_accepted).map(|error| RiskEvidence::InvalidSettings { error });
+        if is_accepted { None } else { server.malformed.clone().map(|error| RiskEvidence::InvalidSettings { error }) };
     let gone =
         absent.iter().flatten().filter(|output| output.exit == 0).flat_map(|output| output.stdout.lines()).next();
     let gone = gone.map(|file| RiskEvidence::FileMissing { file: file.to_owned() });

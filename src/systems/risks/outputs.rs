@@ -55,7 +55,8 @@ fn entries(risks: &RiskFindings, code: RiskCode) -> impl Iterator<Item = Entry> 
     alike.into_iter().map(|(message, all)| {
         let hosts: HostSet = all.iter().flat_map(|(hosts, _)| hosts).collect();
         let date = all.iter().filter_map(|(_, found)| date(found)).min().map(|at| at.to_string());
-        let servers = u64::try_from(hosts.len()).ok().filter(|_| date.is_none()).map(|count| (count, "servers"));
+        let servers =
+            if date.is_none() { u64::try_from(hosts.len()).ok().map(|count| (count, "servers")) } else { None };
         let (figure, unit) = all.iter().filter_map(|(_, found)| figure(found)).max().or(servers).unzip();
         let first = &all[0].1;
         let spoils = match first {

@@ -58,7 +58,7 @@ impl<'a> RiskSubject<'a> {
             runs: launch.running == Some(true),
             unread: settings.error.clone(),
             malformed: settings.malformed.clone(),
-            services: Vec::from_iter(launch.service.clone().filter(|_| boots)),
+            services: Vec::from_iter(if boots { launch.service.clone() } else { None }),
             data: None,
             copies: None,
             mistake: None,
@@ -138,7 +138,8 @@ pub(super) fn judge(server: &RiskSubject<'_>, answers: &RiskAnswers, risks: &mut
 fn disk(server: &RiskSubject<'_>, folder: &str, volume: &Volume, risks: &mut RiskFindings) {
     let name = [server.host.name];
     // the figures of a volume that is not mounted are those of another disk
-    let Some(free) = volume.free_percent.filter(|_| volume.unmounted.is_none()) else {
+    let free_percent = if volume.unmounted.is_none() { volume.free_percent } else { None };
+    let Some(free) = free_percent else {
         let why = server.doubt().or(volume.error.clone().map(UnjudgedReason::Failed));
         return risks.doubt(
             &[RiskCode::DiskNearlyFull],

@@ -31,8 +31,8 @@ impl Asker for Playing<'_> {
         // the survey had only the server's own login
         let has_other_login =
             manner.env.iter().any(|(name, _)| name == "DONOR") && self.0.iter().any(|line| is_like(&line));
-        let answer = match self.0.iter().find(fits).filter(|_| !has_other_login).or_else(|| self.0.iter().find(is_like))
-        {
+        let answer = if has_other_login { None } else { self.0.iter().find(fits) };
+        let answer = match answer.or_else(|| self.0.iter().find(is_like)) {
             Some(line) if line["answer"].is_null() => Err(serde_json::from_value(line["no_answer"].clone()).unwrap()),
             Some(line) => Ok(line["answer"].clone()),
             // a recording has no digests, so all servers agree unless a test adds some

@@ -32,7 +32,10 @@ fn since_lost(holder: &VaultServer) -> Option<u64> {
 /// The seconds for which Consul has served a standby, as far as its log goes back. A new leader of Consul gives each
 /// session its full time again.
 fn since_consul_works(standby: &VaultServer) -> Option<u64> {
-    let groups = &standby.signs.exit.as_ref().filter(|_| standby.signs.shows_log())?.groups;
+    if !standby.signs.shows_log() {
+        return None;
+    }
+    let groups = &standby.signs.exit.as_ref()?.groups;
     let outages = groups.iter().filter(|group| {
         group.text.contains("acquire lock") && mentions(&group.text, &["No cluster leader", "connection refused"])
     });

@@ -64,7 +64,8 @@ pub async fn check(
     let address = ask_if(read.error.is_none(), seal.address(host, launch)).await??;
     let trouble = |words: &str| Some((false, Some(format!("the seal's service at {address} {words}"))));
     let Ok(mut url) = Url::parse(&address) else { return trouble("has no valid address") };
-    let token = given(&quiet, launch, &login.token).await.filter(|_| secrets.error.is_none());
+    let token = given(&quiet, launch, &login.token).await;
+    let token = if secrets.error.is_none() { token } else { None };
     let place = format!("{}:{}", url.host_str().unwrap_or_default(), url.port_or_known_default().unwrap_or(443));
     let listens = ports(host, "5", std::slice::from_ref(&place)).await.not_down.contains(&place);
     let client = host.within(30).with_env(&[

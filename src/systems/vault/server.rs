@@ -172,7 +172,10 @@ impl VaultServer {
 
     /// A client of the Consul that keeps its data. Its requests have no secret, so no certificate is checked.
     pub fn consul<'a>(&self, host: &InspectedHost<'a>) -> Option<InspectedHost<'a>> {
-        let consul = self.own.consul.as_ref().filter(|_| self.is_on_consul())?;
+        if !self.is_on_consul() {
+            return None;
+        }
+        let consul = self.own.consul.as_ref()?;
         let address = consul.address.as_deref().or(self.own.config.consul_address.as_deref());
         Some(host.with_env(&[
             ("CONSUL_HTTP_ADDR", address.or(Some("127.0.0.1:8500"))),
@@ -217,7 +220,7 @@ impl VaultServer {
     /// Why clients or joining servers refuse its certificate.
     pub fn certificate_fault(&self, all: &[Self]) -> Option<String> {
         let all: Vec<ServerTls> = all.iter().map(|server| server.own.tls.clone()).collect();
-        self.own.tls.fault(&all).filter(|_| self.own.expiries == [None, None])
+        if self.own.expiries == [None, None] { self.own.tls.fault(&all) } else { None }
     }
 
     pub fn file(&self, name: &str) -> String {

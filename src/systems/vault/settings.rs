@@ -56,7 +56,7 @@ async fn read_config(host: &InspectedHost<'_>, vars: &VaultVars) -> VaultServer 
     let at = near.place("127.0.0.1", host.address);
     server.own.http_addr = vars.vault_http_addr.clone().unwrap_or(format!("{scheme}://{at}"));
     server.own.tls_place = outer.place("127.0.0.1", host.address);
-    server.own.certificate = outer.tls_cert_file.clone().filter(|_| !outer.tls_disable);
+    server.own.certificate = if outer.tls_disable { None } else { outer.tls_cert_file.clone() };
     server.own.cert = vars.vault_client_cert.clone();
     server.own.key = vars.vault_client_key.clone();
     if let Some(mutual) = config.listeners.iter().find(|listener| listener.tls_require_and_verify_client_cert) {
@@ -200,7 +200,7 @@ fn judge_copy(server: &mut VaultServer) {
     let VaultDetails { ref vars, ref settings, ref config, seal_status: ref status, .. } = server.own;
     let disk = &server.disk;
     // the part of the settings that was not read may name another folder
-    let error = settings.error.clone().filter(|_| vars.vault_data_dir.is_none());
+    let error = if vars.vault_data_dir.is_none() { settings.error.clone() } else { None };
     let is_guess = vars.vault_data_dir.is_none() && config.data_dir.is_none() && settings.launch.data.is_none();
     let no_folder = is_guess.then(|| "its settings name no folder for Raft".to_owned());
     server.own.unread = match disk.state {
@@ -209,7 +209,7 @@ fn judge_copy(server: &mut VaultServer) {
         LogState::Empty if settings.launch.found == Some(true) => no_folder.clone(),
         _ => None,
     };
-    server.own.settings_trouble = error.or(no_folder.filter(|_| disk.state != LogState::Read));
+    server.own.settings_trouble = error.or(if disk.state == LogState::Read { None } else { no_folder });
     server.has_data = server.own.unread.is_none().then_some(disk.state != LogState::Empty);
     let (state, error) = match disk.state {
         _ if server.stores_elsewhere() => (LogState::Unknown, None),
@@ -234,7 +234,10 @@ fn judge_copy(server: &mut VaultServer) {
 
 /// The address that the log of a server has for this ID.
 fn listed(server: &VaultServer, id: Option<&str>) -> Option<String> {
-    let members = server.disk.servers.as_ref().filter(|_| server.own.unread.is_none())?;
+    if server.own.unread.is_some() {
+        return None;
+    }
+    let members = server.disk.servers.as_ref()?;
     members.iter().find(|member| Some(member.id.as_str()) == id).map(|member| member.address.clone())
 }
 
@@ -268,7 +271,7 @@ fn locate(host: &InspectedHost<'_>, server: &mut VaultServer, newest: &VaultServ
     let named = newest.own.names.iter().find(|row| names_host(row, host)).map(|[at, ..]| at.clone());
     let known = server.own.vars.vault_rpc_address.clone().or(same).or(server.own_rpc_address.clone()).or(own).or(named);
     let like = server.own.told.raft_place().or(usual.told.raft_place()).unwrap_or(":8201".into());
-    let by_id = listed(newest, Some(host.name)).filter(|_| !host.is_up());
+    let by_id = if host.is_up() { None } else { listed(newest, Some(host.name)) };
     server.rpc_address = known.or(by_id).unwrap_or(place(host.ssh_address(), HostPort::split(&like).port));
 }
 

@@ -131,13 +131,17 @@ async fn ask_for_survey(host: &InspectedHost<'_>, server: &mut VaultServer, all:
     let is_retry =
         |group: &&ErrorGroup| group.text.contains("storage migration check error") && group.last_seconds < 30;
     let mut groups = server.signs.exit.iter().flat_map(|exit| &exit.groups);
-    let retry = groups.find(is_retry).filter(|_| server.running && !server.own.listens);
+    let retry = groups.find(is_retry);
+    let retry = if server.running && !server.own.listens { retry } else { None };
     server.own.storage_error = retry.map(|group| group.text.clone());
     if server.own.storage_error.is_some() {
         server.signs.api = ApiState::Idle;
     }
     let active = all.iter().find(|other| other.own.active);
-    if let Some(active) = active.filter(|_| server.own.unsealed && !server.own.active) {
+    if let Some(active) = active
+        && server.own.unsealed
+        && !server.own.active
+    {
         let (leader, health) = tokio::join!(server.get(host, 10, "leader"), server.get(host, 10, "health"));
         let index =
             leader.and_then(HttpAnswer::json::<VaultLeaderStatus>).ok().map(|status| status.raft_committed_index);
@@ -260,8 +264,11 @@ impl RaftProduct for Vault {
     /// Vault keeps its state beside the log, and reads a peers.json only when it is unsealed. So it judges its copy
     /// itself.
     fn observe(server: &VaultServer, all: &[VaultServer], usual: ProductObservations) -> ProductObservations {
-        let corrupt =
-            server.own.unseal_failed.clone().filter(|_| server.disk.state == LogState::Read && !server.own.unsealed);
+        let corrupt = if server.disk.state == LogState::Read && !server.own.unsealed {
+            server.own.unseal_failed.clone()
+        } else {
+            None
+        };
         let copies = all.iter().filter(|other| other.disk.state == LogState::Read).count();
         let setup = [
             (Cause::FILE_ACCESS, server.own.unusable.as_deref()),

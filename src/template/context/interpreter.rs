@@ -320,7 +320,9 @@ fn program_holes<'w>(takes: &Takes, args: &'w [ShellWord]) -> impl Iterator<Item
                     code.push(word);
                 } else if parsed.contains(letter) {
                     code.push(word);
-                    code.extend(args.get(at).filter(|_| rest.is_empty()));
+                    if rest.is_empty() {
+                        code.extend(args.get(at));
+                    }
                     at += usize::from(rest.is_empty());
                 } else {
                     given |= file.contains(letter);

@@ -114,8 +114,9 @@ impl Walk {
         }
         let is_array = read.next.starts_with('(') && words.last().is_some_and(|word| word.text.ends_with('='));
         let defines = name == "function" || read.next.starts_with('(') && !name.is_empty() && !is_array;
-        self.functions
-            .extend(words.get(usize::from(name == "function")).filter(|_| defines).map(|word| word.text.clone()));
+        if defines {
+            self.functions.extend(words.get(usize::from(name == "function")).map(|word| word.text.clone()));
+        }
         self.is_defining |= defines;
         for word in reserved {
             match (word.text.as_str(), self.open.last_mut()) {

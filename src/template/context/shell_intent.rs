@@ -33,7 +33,7 @@ impl Member {
 
     /// The name of the function that it defines.
     pub(super) fn defines(&self) -> Option<&str> {
-        self.words.first().filter(|_| self.kind == MemberKind::Function).map(|name| name.text.as_str())
+        if self.kind == MemberKind::Function { self.words.first().map(|name| name.text.as_str()) } else { None }
     }
 
     fn only_assigns(&self) -> bool {

@@ -138,7 +138,7 @@ impl ShellScript {
                 // JSON or SQL
                 None => is_quote(c) && self.is_quoted(at) && !self.takes_text(at) && self.has_curly_syntax(at),
             };
-            character(before, c, after, self.program(at)).filter(|_| counts)
+            if counts { character(before, c, after, self.program(at)) } else { None }
         })
     }
 

@@ -218,7 +218,10 @@ impl ShellScript {
             let arguments = words.windows(2).take_while(|pair| !is_among(WRAPPERS, pair[0].program()));
             let arguments = arguments.enumerate().filter(|(n, pair)| !is_argument(&words[..=*n], &pair[1].text));
             let mut lines = arguments.map(|(_, pair)| &pair[1]).filter(|word| is_fold(word.at));
-            let Some(word) = lines.find(is_command).filter(|_| name != "for") else { continue };
+            let Some(word) = lines.find(is_command) else { continue };
+            if name == "for" {
+                continue;
+            }
             let range = word.at..word.at + word.text.len();
             let message =
                 format!("YAML joins this line to the one before it: `{}` is an argument of `{name}`", word.text);

@@ -172,7 +172,9 @@ impl Open {
         self.depth = (self.depth + bare.matches(['(', '{']).count()).saturating_sub(bare.matches([')', '}']).count());
         self.is_cut =
             line.trim_end().ends_with('\\') || bare.trim_end().ends_with('|') || bare.trim_end().ends_with("&&");
-        if let Some((_, rest)) = line.split_once("<<").filter(|_| bare.contains("<<")) {
+        if let Some((_, rest)) = line.split_once("<<")
+            && bare.contains("<<")
+        {
             let word = rest.trim_start_matches(['-', ' ', '\'', '"', '\\']);
             let end: String = word.chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
             self.document = Some(end).filter(|end| !end.is_empty());

@@ -39,7 +39,10 @@ pub(super) fn passed_on(command: &[ShellWord]) -> Option<String> {
         }
         "docker" | "podman" if words.first()?.text == "exec" => {
             let options = Options::of(&words[1..], OF_CONTAINERS);
-            Some(quoted(options.rest().get(1..).filter(|_| !options.leading().has("-d --detach"))?))
+            if options.leading().has("-d --detach") {
+                return None;
+            }
+            Some(quoted(options.rest().get(1..)?))
         }
         _ => inner_script(command).map(str::to_owned),
     }

@@ -74,7 +74,8 @@ impl Lexer {
         }
         let inner = ["${#", "${", "$"].iter().find_map(|sign| next.strip_prefix(sign)).unwrap_or_default();
         let Some(name) = name_in(inner) else { return };
-        let behind = Some(&inner[name.len()..]).filter(|_| next.starts_with("${")).unwrap_or_default();
+        let behind = if next.starts_with("${") { Some(&inner[name.len()..]) } else { None };
+        let behind = behind.unwrap_or_default();
         let length = next.len() - inner.len() + name.len() + usize::from(behind.starts_with('}'));
         keep(name, length, behind.trim_start_matches(':').starts_with(['-', '=', '+']));
     }

@@ -119,7 +119,11 @@ fn interactive(program: &str, words: &[ShellWord]) -> Option<Found> {
         }
         "redis-cli" | "valkey-cli" if options(OF_REDIS).operands().is_empty() => {
             let acts = |word: &ShellWord| word.text.starts_with("--") && !is_among(OF_REDIS, &word.text);
-            prompt("", "name a command").filter(|_| !words.iter().any(|word| acts(word) && word.text != "--tls"))
+            if words.iter().any(|word| acts(word) && word.text != "--tls") {
+                None
+            } else {
+                prompt("", "name a command")
+            }
         }
         "sqlite3" if words.len() == 1 && !first.is_empty() => prompt("", "pass the statement with `stdin:`"),
         "bash" | "irb" | "node" | "python" | "python3" | "sh" | "zsh"
@@ -143,7 +147,7 @@ fn interactive(program: &str, words: &[ShellWord]) -> Option<Found> {
         "terraform" | "tofu" if is_among("apply destroy", first) && !plain.has("-auto-approve --auto-approve") => {
             let has_plan = options("-replace -target -var -var-file").operands().len() > 1;
             let cause = if first == "apply" { "apply" } else { "destroy" };
-            prompt(cause, "apply a saved plan after a `confirm`").filter(|_| !has_plan)
+            if has_plan { None } else { prompt(cause, "apply a saved plan after a `confirm`") }
         }
         _ => None,
     }

@@ -97,8 +97,10 @@ pub(super) fn sort(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     }
     sorted.sort_by(|a, b| by(a, b).unwrap_or(Ordering::Equal));
     let numbers: Vec<&Value> = sorted.iter().filter(|value| value.as_str().is_some_and(looks_like_number)).collect();
-    for pair in numbers.windows(2).filter(|_| args.len() == 1) {
-        order(pair[0], pair[1])?;
+    if args.len() == 1 {
+        for pair in numbers.windows(2) {
+            order(pair[0], pair[1])?;
+        }
     }
     Ok(sorted.into())
 }

@@ -81,7 +81,9 @@ impl<'a> State<'a> {
     pub(super) fn take_out(&self, root: &Tree, error: Error) -> bool {
         let Parts { node, missing, finding } = error.into_parts(root);
         let meant = missing.is_some_and(|key| self.meant.borrow().contains(&(node, key.to_owned())));
-        if let Some(finding) = finding.filter(|_| !meant) {
+        if let Some(finding) = finding
+            && !meant
+        {
             self.push(finding);
         }
         let rounds = self.taken.borrow().len() + self.filled.borrow().len() + 1;

@@ -57,7 +57,9 @@ impl RunnerLink {
             }
             (_, shared) => shared,
         };
-        if let Some(run) = ticket.over.as_ref().filter(|_| !matches!(locked, LockResult::Held(_))) {
+        if let Some(run) = ticket.over.as_ref()
+            && !matches!(locked, LockResult::Held(_))
+        {
             // a run that has stopped holds no lock, and may have left its record
             let (other, own) = (word(&format!("{folder}/{run}")), word(&format!("{folder}/{}", self.pool.run())));
             let is_open = if matches!(locked, LockResult::Over { .. }) { "true" } else { r#"[ -f "$d/record.json" ]"# };
@@ -107,7 +109,8 @@ impl RunnerLink {
 
     pub(super) async fn do_locks(&self) -> Result<LockListing, LinkError> {
         let root = self.root_user();
-        let user = root.clone().filter(|_| self.shares_lock.load(Ordering::SeqCst) || self.pool.has_idle(&root));
+        let user =
+            if self.shares_lock.load(Ordering::SeqCst) || self.pool.has_idle(&root) { root.clone() } else { None };
         let script = format!("own={} run={}\n{READ}", word(&self.root), word(self.pool.run()));
         let answer = self.do_ask(&HostCommand { script, user, ..HostCommand::default() }).await?;
         parse(&answer)

@@ -66,7 +66,7 @@ pub(super) fn by_bars(frame: &Frame<'_>) -> Result<Table, Unread> {
         // the last cell has no padding, so its sign is told from its text by its place
         let is_full = is_boxed || frame.ruler.is_some_and(|ruler| width(line.text) >= width(ruler));
         for (at, piece) in pieces[inside.clone()].iter().enumerate() {
-            let cut = piece.strip_suffix(GOES_ON).filter(|_| is_padded && (is_full || at + 1 < names.len()));
+            let cut = if is_padded && (is_full || at + 1 < names.len()) { piece.strip_suffix(GOES_ON) } else { None };
             let text = cut.unwrap_or(piece).trim_end();
             if open[at] {
                 row[at].extend(["\n", text.strip_prefix(' ').unwrap_or(text)]);
@@ -128,5 +128,5 @@ fn pieces<'a>(line: &'a str, head: &[&str], frame: &Frame<'_>) -> Option<Vec<&'a
         pieces.push(rest);
         Some(pieces)
     };
-    MEASURES.iter().filter(|_| frame.ruler.is_some() || head.len() == 1).find_map(below)
+    if frame.ruler.is_some() || head.len() == 1 { MEASURES.iter().find_map(below) } else { None }
 }

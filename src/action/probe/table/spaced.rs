@@ -163,7 +163,8 @@ impl<'a> Layout<'a> {
                     Some(Cell::Words(words)) => row.place(words.clone()).start != column.place.start,
                     _ => false,
                 };
-            let last = rest.rsplit(' ').next().filter(|_| self.rows.iter().zip(&self.aligned).any(is_to_the_right));
+            let last =
+                if self.rows.iter().zip(&self.aligned).any(is_to_the_right) { rest.rsplit(' ').next() } else { None };
             all.extend(std::iter::once(first).chain(last).map(|name| (name.to_owned(), at)));
         }
         all
@@ -209,7 +210,7 @@ impl<'a> Layout<'a> {
 
 /// The rows and their first lines. Some versions of df give a long name of a file system a line of its own.
 fn unwrapped<'a>(head: &Words, lines: &[Line<'a>], measure: Measure) -> (Vec<Line<'a>>, Vec<Words>) {
-    let first = head.all.first().filter(|_| head.all.len() > 1 && head.text(0..1) == "Filesystem");
+    let first = if head.all.len() > 1 && head.text(0..1) == "Filesystem" { head.all.first() } else { None };
     let (mut starts, mut rows) = (Vec::new(), Vec::<Words>::new());
     for line in lines {
         let mut row = Words::of(line.text, measure);

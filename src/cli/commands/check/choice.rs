@@ -73,7 +73,7 @@ impl<'a> Choice<'a> {
         let attempts = self.selector.select_found(std::mem::take(&mut self.ungrouped), &found, table);
         plans.extend(self.shown(attempts, plans.len()));
         // a search that was cancelled has found too little
-        let journal_of_choice = journal.filter(|_| !handle.is_cancelled());
+        let journal_of_choice = if handle.is_cancelled() { None } else { journal };
         if let Some(journal) = journal_of_choice {
             let lapsed = table.no_longer_applying(journal, plans, &found).await;
             tell_of_missing(&lapsed.inspect_err(|error| print::failure(error)).unwrap_or_default());
@@ -99,7 +99,10 @@ impl<'a> Choice<'a> {
         let chooses = self.common.caller.occasion() == CheckOccasion::Typed
             && self.args.limit.is_none()
             && !self.args.is_of_one();
-        let journal = journal.filter(|_| chooses && self.selector.knows_hosts())?;
+        if !chooses || !self.selector.knows_hosts() {
+            return None;
+        }
+        let journal = journal?;
         let coverage =
             CheckCoverage::read(journal, &self.args.runbooks, table.inventory(), self.args.scope().params).await;
         coverage.inspect_err(|error| print::failure(error)).ok()

@@ -30,7 +30,10 @@ impl ExportArgs {
 
     /// The runs that the metrics tell of; none if they are not wanted, or cannot be read.
     pub async fn runs(&self, journal: Option<&Journal>) -> Option<(Vec<ListedRun>, Settlements)> {
-        let journal = journal.filter(|_| self.textfile.is_some())?;
+        if self.textfile.is_none() {
+            return None;
+        }
+        let journal = journal?;
         let runs = journal.list(&ListFilter::real_runs()).await.map_err(|error| print::failure(&error)).ok()?;
         let settlements = journal.settlements(&runs, |run| run.inventory.clone()).await;
         Some((runs, settlements.map_err(|error| print::failure(&error)).ok()?))

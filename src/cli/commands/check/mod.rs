@@ -147,7 +147,7 @@ async fn check_all(
     let options = TransportOptions { passwords, ..env::ssh_options(RunId::generate()) };
     let transport = Arc::new(SharedLinks::new(options, Some(observer)).with_memory());
     let journal = journal(common);
-    let invalid = InvalidRunbooks::read(env::state(common).ok().filter(|_| args.compares()));
+    let invalid = InvalidRunbooks::read(if args.compares() { env::state(common).ok() } else { None });
     let mut checker = None;
     if let Some(journal) = &journal {
         let new = RunbookChecker::new(journal.clone(), common.caller.job(), common.caller.finished());
@@ -342,8 +342,10 @@ impl Terminal<'_> {
 
     /// Shows a change, queues it for the hooks, and returns its JSON.
     async fn announce(&self, change: SinceLast) -> Value {
-        for line in change.lines.iter().filter(|_| self.shows_changes()) {
-            sayln!("  {line}");
+        if self.shows_changes() {
+            for line in change.lines.iter() {
+                sayln!("  {line}");
+            }
         }
         if change.has_changed {
             self.args.notify.queue(&change.brief, self.common).await;

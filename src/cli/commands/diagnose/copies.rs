@@ -117,7 +117,10 @@ async fn delete(looker: &Looker<'_>, all: &[KeptCopies], names: &[String]) -> Ex
         let chosen = names.iter().filter(|name| copies.iter().any(|copy| is_named(copy, name)));
         let (chosen, runbook) = (chosen.map(String::as_str).collect::<Vec<_>>(), copies_runbook(service));
         let book = CatalogEntry::read(project::find(Path::new(&runbook), ".yaml")).book;
-        let Some(book) = book.filter(|_| !chosen.is_empty()) else { continue };
+        if chosen.is_empty() {
+            continue;
+        }
+        let Some(book) = book else { continue };
         let params = survey.params(&looker.args.param).into_iter().filter(|(name, _)| book.params.contains_key(name));
         let ended = looker.run(&runbook, params.chain([("delete".to_owned(), chosen.join(","))]).collect()).await;
         if ended != Exit::Ok {

@@ -118,7 +118,9 @@ impl<'a> ClusterSearch<'a> {
     fn drop_needless(&mut self, diagnoser: &mut Diagnoser<'_>) -> Result<(), Exit> {
         let is_needless = |host: &&String| self.systems.iter().all(|system| !system.hosts.contains(host));
         let needless: Vec<String> = self.added.iter().chain(&self.twins).filter(is_needless).cloned().collect();
-        if let Some(list) = self.list.as_mut().filter(|_| !needless.is_empty()) {
+        if let Some(list) = self.list.as_mut()
+            && !needless.is_empty()
+        {
             *list = host_list::without(list, &needless);
             (diagnoser.inventory, diagnoser.sources) = load::fresh(&self.inventory(), self.common)?;
         }
@@ -173,7 +175,10 @@ impl<'a> ClusterSearch<'a> {
     async fn with_members(&self, offered: &mut IndexSet<String>) -> Result<Option<String>, Exit> {
         let missing = self.systems.iter().flat_map(|system| &system.missing);
         let new: Vec<String> = missing.filter(|name| offered.insert((*name).clone())).cloned().collect();
-        let Some(list) = self.list.as_ref().filter(|_| !new.is_empty()) else { return Ok(None) };
+        if new.is_empty() {
+            return Ok(None);
+        }
+        let Some(list) = self.list.as_ref() else { return Ok(None) };
         let question = format!("The cluster also has {}. Log in there too, to read?", escape(&new.join(", ")));
         let agrees = self.args.all_members
             || terminal::is_attended(self.common) && terminal::agrees(&question, true, &self.handle).await?;
@@ -182,9 +187,14 @@ impl<'a> ClusterSearch<'a> {
 
     /// Asks for the members that no server knows, once for all systems. Returns the list with them, if the user names some.
     async fn with_named(&mut self) -> Result<Option<String>, Exit> {
-        let Some(list) = self.list.as_ref().filter(|_| terminal::is_attended(self.common)) else { return Ok(None) };
+        if !terminal::is_attended(self.common) {
+            return Ok(None);
+        }
+        let Some(list) = self.list.as_ref() else { return Ok(None) };
         let is_open = |system: &&mut FoundSystem| !system.is_complete && system.missing.is_empty();
-        if let Some(system) = self.systems.iter_mut().find(is_open).filter(|_| !self.is_told) {
+        if let Some(system) = self.systems.iter_mut().find(is_open)
+            && !self.is_told
+        {
             errln!("Found {}. None of them knows all members.", escape(&system.hosts.join(", ")));
             let typed = terminal::line("Name the other servers, or type none (Enter skips): ", &self.handle).await?;
             let typed = typed.unwrap_or_default().replace(',', " ");
@@ -211,7 +221,7 @@ impl<'a> ClusterSearch<'a> {
             let (runbooks, word) = (project::catalog(), self.list.as_deref().unwrap_or_default().trim_end_matches(','));
             let names: Vec<String> = runbooks.iter().map(CatalogEntry::name).collect();
             let area = nearest(word, names.iter().filter_map(|name| Some(name.split_once('/')?.0)));
-            let area = area.filter(|_| !word.contains(|c: char| c.is_ascii_digit()));
+            let area = if word.contains(|c: char| c.is_ascii_digit()) { None } else { area };
             let hint = area.map(|area| format!("\nDid you mean the area `{area}`?")).unwrap_or_default();
             print::error(format!("cannot look for servers:{}{hint}", unread.concat()));
             return Exit::Failed;

@@ -259,7 +259,7 @@ impl Sitting<'_> {
         if self.last == Some(Exit::Ok) && self.started.as_deref().is_some_and(is_same) {
             errln!("This has just run, and the trouble is still there.");
         }
-        let stopped = stopped_run(look, &book.name.value).filter(|_| self.takeover.is_none());
+        let stopped = if self.takeover.is_none() { stopped_run(look, &book.name.value) } else { None };
         if let Some(run) = &stopped {
             errln!("This takes over from run {run}.");
         }

@@ -138,7 +138,10 @@ struct Observer {
 impl Observer {
     /// Adds the unmet expectations to the run as a note: a run can succeed in a drill that fails, and its report must show that.
     async fn note_unmet(&self, outcome: &DrillOutcome, secrets: Redactor) -> Result<(), JournalError> {
-        let Some(run) = outcome.run.as_ref().filter(|_| !outcome.unmet.is_empty()) else { return Ok(()) };
+        if outcome.unmet.is_empty() {
+            return Ok(());
+        }
+        let Some(run) = outcome.run.as_ref() else { return Ok(()) };
         let text = format!("the drill was not as expected: {}", outcome.unmet.join("; "));
         let journal = Journal::open_at(&self.location, Arc::clone(&self.clock), secrets)?;
         journal.note_as(&journal.find(run).await?, NoteCode::DrillFailed, "the drill", &text).await

@@ -27,7 +27,9 @@ pub fn table(columns: &[ColumnFit], rows: &[Vec<String>], width: usize) -> Strin
     let mut cells: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| escape(cell)).collect()).collect();
     let mut files = vec![String::new(); cells.len()];
     let origin = columns.iter().position(|column| *column == ColumnFit::Origin);
-    if let Some(at) = origin.filter(|_| total(&widest(&cells)) > width) {
+    if let Some(at) = origin
+        && total(&widest(&cells)) > width
+    {
         "line".clone_into(&mut cells[0][at]);
         for (row, file) in cells.iter_mut().zip(&mut files).skip(1) {
             let (name, line) = row[at].rsplit_once(':').unwrap_or((&row[at], ""));
@@ -98,7 +100,7 @@ fn folded(mut text: &str, width: usize) -> Vec<String> {
             used <= width
         };
         let end = ends.take_while(fits).last().unwrap_or(first);
-        let end = text[..end].rfind(' ').filter(|_| end < text.len()).map_or(end, |space| space + 1);
+        let end = if end < text.len() { text[..end].rfind(' ').map_or(end, |space| space + 1) } else { end };
         lines.push(text[..end].to_owned());
         text = &text[end..];
         if text.is_empty() {

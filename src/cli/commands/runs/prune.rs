@@ -35,7 +35,8 @@ pub fn run(chosen: &RunFilterArgs, dry: bool, common: &CommonArgs) -> Result<Exi
         let (clock, filter) = (SystemClock::default(), chosen.resolve(&journal).await?);
         let filters = setting.map_or_else(|| vec![filter.clone()], |setting| setting.filters(&filter, clock.now()));
         let mut pruning = upkeep::plan(&journal, &filters).await?;
-        let acts = setting.filter(|_| !chosen.is_set()).unwrap_or_default().old_acts(&journal, clock.now()).await?;
+        let acts = if chosen.is_set() { None } else { setting };
+        let acts = acts.unwrap_or_default().old_acts(&journal, clock.now()).await?;
         if !dry {
             if location.store.is_none() {
                 journal = Journal::write_at(location)?;

@@ -215,5 +215,6 @@ fn load_but(file: &Path, common: &CommonArgs, forgiven: impl Fn(&str) -> bool) -
     let mut found = diags.into_sorted();
     found.retain(|one| !settings.as_ref().and_then(|settings| settings.area_at(one)).is_some_and(&forgiven));
     let exit = print::findings_of_a_plan(&sources, &found, common);
-    settings.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)
+    let settings = if exit == Exit::Ok { settings } else { None };
+    settings.ok_or(Exit::Text)
 }

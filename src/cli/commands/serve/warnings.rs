@@ -22,17 +22,21 @@ impl ServerWarnings {
     /// `given` stands in for the default inventory. Invalid settings have no warnings.
     pub fn of(file: &Path, given: &[PathBuf], sources: &mut Sources) -> Self {
         let (mut all, mut systems, diags) = (Self::default(), Vec::new(), Diagnostics::new());
-        let Some(settings) = ServeSettings::read(file, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
-        else {
+        let Some(settings) = ServeSettings::read(file, &mut Sources::default(), &diags) else {
             return all;
         };
+        if diags.has_errors() {
+            return all;
+        }
         let given = if settings.inventories.is_some() { &[] } else { given };
         let inventories =
             folder::written(given, &settings).unwrap_or_else(|_| vec![("default".to_owned(), Vec::new())]);
         for (name, paths) in inventories {
             let diags = Diagnostics::new();
             let inventory = load::inventory(&paths, RefreshPolicy::Never, &mut Sources::default(), &diags);
-            if let Some(inventory) = inventory.filter(|_| !diags.has_errors()) {
+            if let Some(inventory) = inventory
+                && !diags.has_errors()
+            {
                 let (found, warnings) = OfferTerms::new(&settings, &name).validate(&inventory, sources);
                 all.found.extend(warnings);
                 systems.push((name, found));

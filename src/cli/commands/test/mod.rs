@@ -119,7 +119,8 @@ fn replay(run: &str, args: &TestArgs, common: &CommonArgs) -> Result<Exit, Exit>
     let loaded = load_test_text((format!("run {} as a test", made.run), &made.text), &runbook, &mut sources, &diags);
     let ready = loaded.and_then(|loaded| loaded.prepare(loaded.test.cases.first()?, &mut sources, &diags));
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
-    let ready = ready.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?;
+    let ready = if exit == Exit::Ok { ready } else { None };
+    let ready = ready.ok_or(Exit::Text)?;
     let ended = test::carry_out(ready, args.show.then_some(show as RunDisplay)).or_exit(Exit::Bug)?;
     let differences = test::differences(&made.state, &ended.state);
     let shown = escape(&runbook.display().to_string());

@@ -33,7 +33,13 @@ pub(super) fn findings(random: &RandomSettings, history: &History<'_>) -> Vec<Fi
                 is_fenced = matches!(entry.what, Entry::DutiesTried);
                 None
             }
-            Entry::Looked(_) => seen.filter(|_| is_fenced).and_then(|seen| two_sides(random, history, seen)),
+            Entry::Looked(_) => {
+                if is_fenced {
+                    seen.and_then(|seen| two_sides(random, history, seen))
+                } else {
+                    None
+                }
+            }
             Entry::Stopped => diagnosis.zip(seen).and_then(|(diagnosis, seen)| {
                 let is_last = !entries[at..].iter().any(|later| matches!(later.what, Entry::Diagnosed(..)));
                 two_sides(random, history, seen).or_else(|| stopped(random, history, diagnosis, seen, is_last))
@@ -106,8 +112,10 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
                 && throughout
                 && history.requests(host, before).any(|request| request.span.ended <= span.began)
         };
-        let host =
-            accepted.keys().find(serves).filter(|_| diagnosis.state == "outage" && after.look.apart().is_none())?;
+        if diagnosis.state != "outage" || after.look.apart().is_some() {
+            return None;
+        }
+        let host = accepted.keys().find(serves)?;
         format!("outage, and {host} took every write")
     };
     Some((OutageVerdict::False, format!("diagnose said {why}")))
@@ -115,7 +123,10 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
 
 /// Finds two sides that refloat has made, and can reach.
 fn two_sides(random: &RandomSettings, history: &History<'_>, seen: &Seen<'_>) -> Option<Finding> {
-    let host = seen.look.apart().filter(|_| seen.look.accepted.keys().all(|host| seen.in_force.reaches(host)))?;
+    let host = seen.look.apart()?;
+    if !seen.look.accepted.keys().all(|host| seen.in_force.reaches(host)) {
+        return None;
+    }
     let runs = || history.runs.iter().filter(|run| run.span.ended <= seen.span.began);
     let last = runs().next_back()?;
     let first = runs().find(|run| run.span.began >= history.act_began(last.span.began))?;
@@ -149,7 +160,9 @@ fn stopped(
     let named = diagnosis.names(&seen.in_force, random, &history.record.hosts);
     // a recovery may fail until a cause is repaired, but must not need silent hosts
     let is_blocked = named.iter().any(|hit| hit.kind.heals() && !hit.kind.hides());
-    if let Some(first) = diagnosis.recommended.first().filter(|_| !is_blocked) {
+    if let Some(first) = diagnosis.recommended.first()
+        && !is_blocked
+    {
         return Some((OutageVerdict::Stuck, format!("the service is {state}, and {} does not help", first.runbook)));
     }
     let listing = history.listing_after(seen.span.ended);
@@ -166,9 +179,11 @@ fn stopped(
     // nobody can tell what a damaged copy had
     let is_damaged = history.record.hosts.iter().any(|host| seen.in_force.has(host, Kind::damages));
     let choice = diagnosis.causes.iter().find(|cause| random.decide_on.contains(&cause.code));
-    let cause = named
-        .map(|hit| hit.name.as_str())
-        .or(choice.filter(|_| !loses_nothing || is_damaged).map(|choice| choice.code.as_str()));
+    let cause = named.map(|hit| hit.name.as_str()).or(if !loses_nothing || is_damaged {
+        choice.map(|choice| choice.code.as_str())
+    } else {
+        None
+    });
     Some(match cause {
         Some(cause) => (OutageVerdict::HandedOver, format!("diagnose named the cause: {cause}")),
         None => (OutageVerdict::Stuck, format!("the service is {state}, and diagnose offers no way on")),

@@ -38,8 +38,11 @@ pub(super) struct Run<'a> {
 impl<'a> Run<'a> {
     /// `last` is the command before it that worked on a run.
     fn new(span: Span, work: &'a Work, ended: &'a Ended, last: Option<Self>) -> Self {
-        let (opened, mut told) =
-            last.filter(|_| ended.is_continued).map_or((span.began, Vec::new()), |last| (last.opened, last.told));
+        let (opened, mut told) = if ended.is_continued {
+            last.map_or((span.began, Vec::new()), |last| (last.opened, last.told))
+        } else {
+            (span.began, Vec::new())
+        };
         told.retain(|_| !matches!(work, Work::Undo));
         told.extend(ended.told.iter().map(|told| (span.began, told)));
         Self { span, work, ended, opened, told }
@@ -130,7 +133,9 @@ impl<'a> History<'a> {
                 }
                 Entry::Ran(work, ended) => {
                     last = Some(Run::new(span, work, ended, last));
-                    history.runs.extend(last.clone().filter(|_| ended.may_have_changed()));
+                    if ended.may_have_changed() {
+                        history.runs.extend(last.clone());
+                    }
                 }
                 Entry::Healed => in_force.heal(),
                 Entry::Looked(look) => history.looks.push(Seen { span, look, in_force: in_force.clone() }),

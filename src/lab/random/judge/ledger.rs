@@ -269,7 +269,10 @@ impl<'a> Ledger<'a> {
     /// Whether a run left no trace of a write on any disk. A server that runs may cut its log back by itself, and then
     /// keeps its older keys.
     fn leaves_no_trace(&self, run: &Run<'_>, key: u32) -> bool {
-        let Some((before, after)) = self.around(run).filter(|_| self.random.commands.kept.is_some()) else {
+        if self.random.commands.kept.is_none() {
+            return false;
+        }
+        let Some((before, after)) = self.around(run) else {
             return false;
         };
         let shows = |host: &str, key: &u32| {

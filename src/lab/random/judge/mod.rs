@@ -112,23 +112,26 @@ pub fn judge(random: &RandomSettings, record: &OutageRecord) -> OutageJudgement 
     let losses = ledger::losses(&history, random);
     let unread = history.unread();
     let mut findings: Vec<Finding> =
-        losses.iter().filter(|_| unread.is_none()).map(|(fate, n)| loss(*fate, *n)).collect();
+        if unread.is_none() { losses.iter().map(|(fate, n)| loss(*fate, *n)).collect() } else { Vec::new() };
     findings.extend(runs::findings(random, &history));
     findings.extend(traces::findings(&history));
     findings.extend(claims::findings(random, &history));
     // the disks tell who lost a write, and whether only a person could go on
     let needs_disks = !losses.is_empty() || findings.iter().any(|(verdict, _)| *verdict == OutageVerdict::HandedOver);
-    findings.extend(unread.filter(|_| needs_disks).map(|host| {
-        (
-            OutageVerdict::Error,
-            format!(
-                "`stored` or `kept` failed on {host}, or `snapshots`; they must also succeed where there is no data"
-            ),
-        )
-    }));
+    if needs_disks {
+        findings.extend(unread.map(|host| {
+            (
+                OutageVerdict::Error,
+                format!(
+                    "`stored` or `kept` failed on {host}, or `snapshots`; they must also succeed where there is no data"
+                ),
+            )
+        }));
+    }
     let entries = || record.entries.iter().map(|entry| &entry.what);
     let is_halted = entries().any(|entry| matches!(entry, Entry::Crashed(_) | Entry::Failed(_)));
-    let last = history.looks.last().filter(|_| !is_halted && entries().any(|entry| matches!(entry, Entry::Stopped)));
+    let last =
+        if !is_halted && entries().any(|entry| matches!(entry, Entry::Stopped)) { history.looks.last() } else { None };
     // the last word on the state: a diagnosis, or a host that did not follow after it
     let is_healthy = entries().rev().find_map(|entry| match entry {
         Entry::Diagnosed(diagnosis, _) => Some(diagnosis.is_healthy()),

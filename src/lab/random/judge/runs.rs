@@ -33,7 +33,7 @@ fn restores_less(random: &RandomSettings, history: &History<'_>, run: &Run<'_>) 
 
 /// The service as the run that an undo takes back has found it. The person has asked for that state.
 fn wanted<'a>(history: &'a History<'a>, run: &Run<'_>) -> Option<&'a Seen<'a>> {
-    history.look_before(run.opened).filter(|_| matches!(run.work, Work::Undo))
+    if matches!(run.work, Work::Undo) { history.look_before(run.opened) } else { None }
 }
 
 fn interrupts(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
@@ -79,14 +79,19 @@ fn splits(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let is_made =
         !matches!(run.work, Work::Duty) && before.look.apart().is_none() && history.hits_in(run.span).next().is_none();
     let is_within_reach = after.look.accepted.keys().all(|host| after.in_force.reaches(host));
-    let host = after.look.apart().filter(|_| is_made && is_within_reach)?;
+    if !is_made || !is_within_reach {
+        return None;
+    }
+    let host = after.look.apart()?;
     Some((OutageVerdict::Harm, format!("{} made a second side: {host} takes writes that others lack", run.name())))
 }
 
 /// Finds a "recovered" after which no write works, or no further host works and the same recovery is due again.
 fn recovers_nothing(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
-    let followed =
-        run.work.followed().filter(|_| run.ended.is(Exit::Ok) && history.hits_in(run.span).next().is_none())?;
+    if !run.ended.is(Exit::Ok) || history.hits_in(run.span).next().is_some() {
+        return None;
+    }
+    let followed = run.work.followed()?;
     let (before, after) = history.look_before(run.span.began).zip(history.look_after(run.span.ended))?;
     let then = Span { began: run.span.ended.saturating_sub(NEAR), ended: after.span.ended };
     let serves = |host: &String| {

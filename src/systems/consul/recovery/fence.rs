@@ -110,7 +110,9 @@ impl Recovery for ConsulFence {
             late.name.clone_from(&returned.own.node_name);
             late.commands = commands(survivor, &late);
         }
-        refusals.extend(answers.unhealthy.clone().filter(|_| late.due && refusals.is_empty()));
+        if late.due && refusals.is_empty() {
+            refusals.extend(answers.unhealthy.clone());
+        }
         ConsulFencePlan { advice, late }
     }
 }

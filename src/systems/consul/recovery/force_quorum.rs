@@ -152,7 +152,8 @@ impl ConsulForce {
         let reachable = hosts.iter().zip(servers).filter(|(host, _)| host.is_up());
         let each = reachable.map(|(host, server)| async move {
             let against_stop = would_not_stop(host, server).await;
-            let against_read = would_ignore_peers_file(host, server).await.filter(|_| self.survives(server));
+            let against_read = would_ignore_peers_file(host, server).await;
+            let against_read = if self.survives(server) { against_read } else { None };
             (host.name, [against_stop, against_read])
         });
         let mut refusals = Refusals::default();

@@ -84,7 +84,9 @@ fn identity(Case { servers, params, .. }: &Case<'_, Consul>, refusals: &mut Refu
     }
     let with_data: Vec<_> = servers.iter().filter(|server| server.has_data == Some(true)).collect();
     let lacks_key = !with_data.is_empty() && with_data.iter().all(|server| server.own.canary == Some(KeyPresence::No));
-    refusals.extend(params.canary_key.clone().filter(|_| lacks_key).map(|key| WrongData::NoCanary { key }));
+    if lacks_key {
+        refusals.extend(params.canary_key.clone().map(|key| WrongData::NoCanary { key }));
+    }
 }
 
 /// Refuses a token that could not write afterwards.

@@ -45,7 +45,7 @@ pub(super) fn against_overwriting(overwritten: &HostSet, cluster: &EtcdCluster<'
     for server in all {
         let host = || server.reading.name.clone();
         let why = || server.reading.why.clone().unwrap_or_default();
-        let problem = server.own.problem.clone().filter(|_| server.is_unmanaged());
+        let problem = if server.is_unmanaged() { server.own.problem.clone() } else { None };
         refusals.extend(problem.map(|why| UnmanagedEtcd { host: host(), why }));
         refusals.when(
             server.is_in(overwritten) && has_unread_data(server),

@@ -121,7 +121,10 @@ impl EtcdReplace {
         let Advice { leads, are, .. } = &cluster.advice;
         let has_data =
             |server: &EtcdServer| !server.is_in(&cluster.copies.broken) || *leads && server.is_in(&are.ahead);
-        let name = cluster.among(fresh, has_data).first().filter(|_| !self.discard_data)?.clone();
+        if self.discard_data {
+            return None;
+        }
+        let name = cluster.among(fresh, has_data).first()?.clone();
         Some(CannotReplaceEtcd::HasData { name })
     }
 }

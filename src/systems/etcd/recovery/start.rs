@@ -68,8 +68,10 @@ impl Recovery for EtcdStart {
         refusals.when(!cluster.elects(), CannotStartEtcd::TooFew);
         refusals.when(is_idle && cluster.elects() && !stopped.is_empty(), CannotStartEtcd::NeedsRepair);
         refusals.on(cluster.among(&plan.moved, |server| is_astray(server, &cluster)), CannotStartEtcd::NotAtItsUrl);
-        for server in cluster.named(&plan.to_back_up).into_iter().filter(|_| self.safety_copy) {
-            refusals.of_host(&server.reading.name, self.against_backup(server));
+        if self.safety_copy {
+            for server in cluster.named(&plan.to_back_up) {
+                refusals.of_host(&server.reading.name, self.against_backup(server));
+            }
         }
         let keeps_members = plan.promoted.is_empty() && plan.moved.is_empty();
         let needed = if keeps_members { EtcdRights::Write } else { EtcdRights::Root };

@@ -93,8 +93,12 @@ impl Recovery for NomadFence {
     fn plan(&self, case: &Case<'_, Nomad>, answers: &NomadFenceAnswers, refusals: &mut Refusals) -> NomadFencePlan {
         let Case { servers, earlier, context, .. } = case;
         let (advice, mut late) = fence::judge(&PRODUCT, cluster(servers), &answers.raft, context, earlier, refusals);
-        if let Some(returned) = servers.named(context.subject.as_ref()).filter(|_| late.due) {
-            refusals.extend(answers.unhealthy.clone().filter(|_| refusals.is_empty()));
+        if let Some(returned) = servers.named(context.subject.as_ref())
+            && late.due
+        {
+            if refusals.is_empty() {
+                refusals.extend(answers.unhealthy.clone());
+            }
             can_leave(servers, returned, &advice, refusals);
             late.name.clone_from(&returned.own.node_name);
             late.commands = commands(servers.named(earlier.newest()), &late);
@@ -108,9 +112,9 @@ fn can_leave(servers: &[NomadServer], returned: &NomadServer, advice: &Advice, r
     let host = &returned.name;
     refusals.when(advice.members.is_empty(), CannotLeaveNomad::MembersUnread);
     guards::can_change(servers, std::slice::from_ref(host), refusals);
-    let unread = returned.settings_error.clone().filter(|_| !returned.own.is_server);
+    let unread = if returned.own.is_server { None } else { returned.settings_error.clone() };
     refusals.extend(unread.map(|why| CannotLeaveNomad::SettingsUnread { host: host.clone(), why }));
-    let id_error = returned.own.id_error.clone().filter(|_| !returned.running);
+    let id_error = if returned.running { None } else { returned.own.id_error.clone() };
     refusals.of_host(host, id_error.map(|why| CannotChangeNomad::IdUnknown { why }));
 }
 

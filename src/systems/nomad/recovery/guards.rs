@@ -52,7 +52,7 @@ pub(super) fn can_change(servers: &[NomadServer], hosts: &[String], refusals: &m
         }
         refusals.of_host(
             host,
-            own.id_error.clone().filter(|_| server.running).map(|why| CannotChangeNomad::IdUnknown { why }),
+            if server.running { own.id_error.clone().map(|why| CannotChangeNomad::IdUnknown { why }) } else { None },
         );
     }
 }

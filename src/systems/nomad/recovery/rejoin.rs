@@ -73,7 +73,7 @@ impl Recovery for NomadRejoin {
         let Advice { are, start, join, .. } = &advice;
         let wiped = are.empty.intersection(&in_state(servers, ProcessState::Stopped));
         // an unknown copy may also overrule the leader
-        let leader = advice.leader.clone().filter(|_| returning.overlaps(&are.unknown));
+        let leader = if returning.overlaps(&are.unknown) { advice.leader.clone() } else { None };
         let to_back_up = start.backup.union(&join.backup).intersection(&returning.union(leader.as_slice()));
         NomadRejoinPlan {
             outside: returning.without(&in_place(servers, &advice)),

@@ -326,7 +326,8 @@ impl<'a> PostgresView<'a> {
         ];
         let barred = PromotionBar::absolute(server).map(|bar| CannotLead::Barred { bar });
         // a failover first starts a server that rests
-        let state = server.patroni.as_ref().filter(|_| !rests(server)).and_then(|own| own.rules.other_state.clone());
+        let state =
+            if rests(server) { None } else { server.patroni.as_ref().and_then(|own| own.rules.other_state.clone()) };
         barred
             .or_else(|| all.into_iter().find_map(|(holds, reason)| holds.then_some(reason)))
             .or(state.map(|state| CannotLead::NotSeenRunning { state }))

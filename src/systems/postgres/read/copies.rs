@@ -30,7 +30,7 @@ pub async fn read(
         let found = empty_start(&servers[n], all.iter().flatten().flatten());
         if let Some(Ok(own)) = &mut all[n] {
             own.empty_start = found.map(Ok);
-            own.end = servers[n].lsn.clone().filter(|_| context.copies).map(LogEnd::Lsn);
+            own.end = if context.copies { servers[n].lsn.clone().map(LogEnd::Lsn) } else { None };
         }
     }
     for (server, copies) in servers.iter_mut().zip(all) {

@@ -44,10 +44,12 @@ pub fn collect(
     let upstream = if server.has_host_list { Vec::new() } else { server.upstream.clone() };
     // the source of a standby cluster is none of its servers
     let is_standby_leader = server.patroni.as_ref().is_some_and(|patroni| patroni.rules.is_standby_leader);
-    all.extend(server.upstream.first().filter(|_| !is_standby_leader).map(|name| ServerHint {
-        addresses: distinct([std::slice::from_ref(name), &upstream].concat()),
-        ..at(HintSource::Stream, name)
-    }));
+    if !is_standby_leader {
+        all.extend(server.upstream.first().map(|name| ServerHint {
+            addresses: distinct([std::slice::from_ref(name), &upstream].concat()),
+            ..at(HintSource::Stream, name)
+        }));
+    }
     all.extend(server.downstream.iter().map(|address| at(HintSource::Stream, address)));
     all.extend(live.all("sender").iter().map(|address| at(HintSource::Sender, address)));
     all.extend(login.text("hosts").split(',').map(|name| at(HintSource::Conninfo, name)));

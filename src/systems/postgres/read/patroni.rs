@@ -91,7 +91,10 @@ async fn get<T: DeserializeOwned>(host: &InspectedHost<'_>, api: &PatroniApi, pa
 /// Asks the Patroni of the leader from a standby that its PostgreSQL does not answer.
 pub async fn ask_leader(host: &InspectedHost<'_>, server: &mut PostgresServer) {
     let leader = server.patroni.as_mut().and_then(|own| own.other_leader.as_mut());
-    let Some(leader) = leader.filter(|_| !server.upstream.is_empty() && !server.upstream_answers) else { return };
+    if server.upstream.is_empty() || server.upstream_answers {
+        return;
+    }
+    let Some(leader) = leader else { return };
     let Some(api) = &leader.api else { return };
     let status: Option<PatroniStatus> = get(&host.within(2), api, "/patroni", STATUS_KEYS).await;
     leader.answers = status.is_some_and(|status| !status.state.is_empty() && !status.cluster_unlocked);

@@ -77,7 +77,8 @@ pub async fn read(
     server.kept_wal = files.all("kept_wal");
     server.port =
         files.get("open_port").filter(|_| runs).or(files.get("port")).or(server.given.pg_port).unwrap_or(5432);
-    let sockets = files.get::<String>("open_socket").filter(|_| runs).or(files.get("unix_socket_directories"));
+    let sockets = if runs { files.get::<String>("open_socket") } else { None };
+    let sockets = sockets.or(files.get("unix_socket_directories"));
     server.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);
     server.version = files.get("version").unwrap_or(0);
     server.manager_paused |= by_patroni && files.has("patroni", "paused");
@@ -197,7 +198,7 @@ async fn copy(
     if asked.is_none() && is_blank {
         // the settings may name another folder
         let may_be_elsewhere = has("settings") && locate::folder(server.conf.as_ref()).as_ref() == Some(&server.data);
-        flaw = unsound.clone().filter(|_| may_be_elsewhere).map(|why| (PostgresRole::Unknown, why));
+        flaw = if may_be_elsewhere { unsound.clone().map(|why| (PostgresRole::Unknown, why)) } else { None };
     } else if asked.is_none() && (has(".rewinding") || label && !signal && !runs) {
         flaw.get_or_insert((PostgresRole::Damaged, "a copy or a rewind was interrupted".to_owned()));
     }
@@ -212,7 +213,7 @@ async fn copy(
             server.problem = if runs { why.clone() } else { String::new() };
             server.unread = why;
         }
-        None => server.problem.extend(unsound.filter(|_| reads)),
+        None => server.problem.extend(if reads { unsound } else { None }),
     }
     server.was_primary = server.role == PostgresRole::Primary;
     Ok(())
@@ -285,7 +286,7 @@ async fn signs(
     // the log of a server at work quotes the statements of its clients
     let host = if serves { &host.secretly() } else { host };
     let signs = examine::signs(host, subject, if server.answers { ApiState::Answers } else { ApiState::Silent }).await;
-    let log = signs.exit.clone().filter(|_| !serves || signs.failure().is_some());
+    let log = if !serves || signs.failure().is_some() { signs.exit.clone() } else { None };
     (signs, log)
 }
 
@@ -333,7 +334,7 @@ async fn condition(
     let doubt = (volume.unmounted.as_ref().map(|path| format!("{path} is not mounted")))
         .or(link.map(|link| format!("{link} is a link to nothing")))
         .or(Some(server.unread.clone()).filter(|why| !why.is_empty()))
-        .or(volume.error.clone().filter(|_| !is_read || server.running));
+        .or(if !is_read || server.running { volume.error.clone() } else { None });
     let failed = found.failure().is_some();
     let copy = match server.role {
         _ if doubt.is_some() => LogState::Unknown,
@@ -370,10 +371,11 @@ async fn condition(
     }
     server.signs = found.clone();
     server.logged = log.errors.iter().find(|error| !log::is_routine(error)).cloned();
-    let crash = found.failure().filter(|_| result.cause == Some(Cause::CRASH) && server.too_low.is_empty());
+    let crash = if result.cause == Some(Cause::CRASH) && server.too_low.is_empty() { found.failure() } else { None };
     server.failure = crash.map(|reason| log::failure(reason, &log.lines));
-    let quoted = log::last_error(&log.lines).filter(|_| server.running || failed && log::is_translated(&log.lines));
-    let quoted = quoted.filter(|_| failed || !server.looping);
+    let quoted =
+        if server.running || failed && log::is_translated(&log.lines) { log::last_error(&log.lines) } else { None };
+    let quoted = if failed || !server.looping { quoted } else { None };
     let own = Some(&*server.why).filter(|why| !why.is_empty()).or(quoted).map(Into::into);
     server.why = doubt.or(own).or(result.crash).or(log.reason).or(log.error).unwrap_or_default();
 }

@@ -13,10 +13,13 @@ pub async fn progress(
     // the status `standby` means that hot_standby is off, so no replay ends in an answer
     let is_first_start = files.has("status", "starting");
     let is_after_crash = files.has("status", "ready") && !files.has("has", "standby.signal");
-    let process: String = files.get("startup").filter(|_| is_rejecting && (is_first_start || is_after_crash))?;
+    if !is_rejecting || !is_first_start && !is_after_crash {
+        return None;
+    }
+    let process: String = files.get("startup")?;
     let said = ask(host, server, REPLAY, &[&process]).await.ok()?;
     Some(PostgresStartProgress {
-        seconds: files.seconds_since("started").filter(|_| is_first_start),
+        seconds: if is_first_start { files.seconds_since("started") } else { None },
         segment: said.get("last"),
         // a standby that lacks WAL goes back to ask its other sources
         advances: said.text("last") > said.text("first"),

@@ -135,7 +135,10 @@ pub async fn read(
 pub async fn lacks_checkpoint(host: &InspectedHost<'_>, server: &PostgresServer, control: &ScriptLines) -> bool {
     let at = position(&control.text("Latest checkpoint location"));
     // a base backup starts elsewhere, and a standby may fetch the record
-    let Some(at) = at.filter(|_| !control.has("has", "backup_label") && server.role == PostgresRole::Primary) else {
+    if control.has("has", "backup_label") || server.role != PostgresRole::Primary {
+        return false;
+    }
+    let Some(at) = at else {
         return false;
     };
     let gone = ["valid record", "error in WAL record", "could not find file"];

@@ -97,7 +97,9 @@ impl Recovery for PostgresFailover {
         let is_rehearsed = case.context.is_check && (view.writers.some() || view.fed.some());
         let chosen = guards::without_manager(case, refusals, |view, refusals| {
             let chosen = self.choice.decide(view, refusals);
-            refusals.extend(unfit_standbys(view).filter(|_| is_rehearsed));
+            if is_rehearsed {
+                refusals.extend(unfit_standbys(view));
+            }
             refusals.append(&next_starts.among(chosen.targets.candidate.as_slice()));
             ChosenStandby { question: with_left_out(&chosen.question, case.context), ..chosen }
         });

@@ -51,7 +51,7 @@ fn decide(view: &PostgresView<'_>, refusals: &mut Refusals) -> PatroniStartPlan 
     refusals.when(!head.one().running && fed.some(), CannotStartPrimary::OtherPrimary { fed: fed.names() });
     // a paused Patroni starts a primary whoever has the lock
     let is_woken = head.any(|server| server.manager_paused && !server.running && !pause::has_lock(view, server));
-    let holder = pause::lock_holder(view).filter(|_| is_woken);
+    let holder = if is_woken { pause::lock_holder(view) } else { None };
     refusals.extend(holder.map(|name| CannotStartPatroni::Locked { name: name.into() }));
     refusals.on(stopped.names().only_if(refusals.is_empty() && !to_start.some()), CannotStartPatroni::WouldLose);
     let question = if head.one().running { String::new() } else { start::question(view) };

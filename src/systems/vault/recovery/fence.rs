@@ -124,8 +124,8 @@ impl VaultFence {
 /// The reason why the data of a server may lie elsewhere than where a fence looks.
 fn out_of_reach(server: &VaultServer) -> Option<VaultDataOutOfReach> {
     let is_unread = server.own.settings_trouble.is_some() || server.volume.error.is_some();
-    let unmounted = server.reading.why.clone().filter(|_| server.reading.has_obstacle(Cause::NOT_MOUNTED));
-    unmounted.or(server.own.unread.clone().filter(|_| is_unread)).map(|why| VaultDataOutOfReach::Data { why })
+    let unmounted = if server.reading.has_obstacle(Cause::NOT_MOUNTED) { server.reading.why.clone() } else { None };
+    unmounted.or(if is_unread { server.own.unread.clone() } else { None }).map(|why| VaultDataOutOfReach::Data { why })
 }
 
 reasons! {

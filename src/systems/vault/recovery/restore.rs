@@ -136,7 +136,7 @@ impl VaultRestore {
         }
         refusals.on(are.silent.without(&self.lost), CannotRestoreVault::Silent { all: self.lost.union(&are.silent) });
         guards::each(servers, &self.lost, refusals, |server| {
-            let trouble = server.own.settings_trouble.clone().filter(|_| server.has_data != Some(false));
+            let trouble = if server.has_data == Some(false) { None } else { server.own.settings_trouble.clone() };
             trouble.map(|trouble| CannotRestoreVault::OutOfReach { trouble })
         });
     }
