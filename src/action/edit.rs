@@ -306,7 +306,7 @@ impl EditAction {
                     (true, None) => format!("delete the line {shown}"),
                     (true, Some(pattern)) => format!("delete the line that matches `{pattern}`"),
                 };
-                let (dialect, line) = (FileDialect::of_path(path), if absent { None } else { line });
+                let (dialect, line) = (FileDialect::of_path(path), if *absent { None } else { line });
                 Ok((
                     EditChange::Line { dialect, grammar: FileGrammar::of_path(path), section, line, find },
                     words,

@@ -165,7 +165,11 @@ fn value_in_code(line: &[u8], word: Range<usize>) -> Option<Range<usize>> {
         }
         [b'\'' | b'"', b',', rest @ ..] if before.trim_ascii_start().starts_with(b"define(") => {
             let rest = rest.trim_ascii_start();
-            (rest, quoted(rest).filter(|_| is_secret_setting(name()))?)
+            let value = quoted(rest)?;
+            if !is_secret_setting(name()) {
+                return None;
+            }
+            (rest, value)
         }
         [b' ', b'\'', ..]
             if name().eq_ignore_ascii_case("password") || name() == "BY" && before.ends_with(b"IDENTIFIED ") =>

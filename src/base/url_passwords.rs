@@ -56,7 +56,7 @@ fn length(rest: &[u8], has_paths: bool) -> Option<usize> {
     let url = &rest[..end.unwrap_or(rest.len())];
     let is_port = |text: &[u8]| PATTERNS.port.captures(text).is_some_and(|port| has_paths || port.get(1).is_none());
     let at = url.iter().rposition(|byte| *byte == b'@');
-    let at = at.or_else(|| Some(PATTERNS.words.find(rest).filter(|_| !has_paths)?.end() - 1))?;
+    let at = if has_paths { at } else { at.or_else(|| Some(PATTERNS.words.find(rest)?.end() - 1)) }?;
     (at > 0 && !is_port(&rest[..at])).then_some(at)
 }
 

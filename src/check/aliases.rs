@@ -36,7 +36,7 @@ impl Aliases {
             config.neighbours(&host.address).into_iter().filter(|neighbour| inventory::is_name(neighbour.0))
         {
             let is_hidden = route.relay.is_some() && route.host.parse::<IpAddr>().is_err();
-            let reader = reader.filter(|_| is_hidden && lookups.next().is_some());
+            let reader = if reader.is_some() && is_hidden && lookups.next().is_some() { reader } else { None };
             asked.push(async move {
                 let found = if let Some(reader) = reader { lookup_on(reader, &route.host).await } else { Vec::new() };
                 let unknown = (is_hidden && found.is_empty()).then(|| format!("the address of `{alias}` is unknown"));

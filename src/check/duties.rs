@@ -25,7 +25,8 @@ pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf
     // a run may have known a host by its address
     let has_others =
         runs.iter().flat_map(|run| run.state.owed_duties()).any(|duty| inventory.host(&duty.host).is_none());
-    let known = inventory.hosts().filter(|_| has_others).enumerate().map(|(n, host)| async move {
+    let hosts: Vec<_> = if has_others { inventory.hosts().collect() } else { Vec::new() };
+    let known = hosts.into_iter().enumerate().map(|(n, host)| async move {
         let address = exec::address(&host.name, Some(host));
         let by_ssh = if n < BY_SSH { SshDestination::of(&address).await.host } else { None };
         (host, [host.names(), Vec::from_iter(by_ssh)].concat())

@@ -281,8 +281,12 @@ impl Diagnoser<'_> {
     /// Looks for the absent members among the hosts on which no server was found, such as silent ones.
     async fn place(&self, system: &mut FoundSystem, absent: &[Absent], among: &[HostName], without: &[String]) {
         let own: Vec<&Absent> = absent.iter().filter(|absent| absent.survey == system.survey).collect();
-        let others = among.iter().filter(|_| !own.is_empty()).filter_map(|name| self.inventory.host(name));
-        let others = join_all(others.map(|host| async {
+        let others: Vec<_> = if own.is_empty() {
+            Vec::new()
+        } else {
+            among.iter().filter_map(|name| self.inventory.host(name)).collect()
+        };
+        let others = join_all(others.into_iter().map(|host| async {
             let found = SshDestination::of(&exec::address(&host.name, Some(host))).await.names().await;
             (host.name.to_string(), [host.names(), found].concat())
         }))

@@ -12,7 +12,8 @@ pub fn folder_of(runbook: &str) -> Option<PathBuf> {
     }
     let file = std::path::absolute(runbook).ok()?;
     let own = file.parent()?;
-    let own = own.canonicalize().ok().filter(|_| own.iter().any(|part| part == "..")).unwrap_or_else(|| own.to_owned());
+    let real = if own.iter().any(|part| part == "..") { own.canonicalize().ok() } else { None };
+    let own = real.unwrap_or_else(|| own.to_owned());
     let folder = match own.ancestors().find(|folder| folder.ends_with("runbooks")) {
         Some(repository) if repository.join(".git").exists() => repository,
         Some(runbooks) => runbooks.parent()?,

@@ -42,8 +42,8 @@ pub(super) fn asks(
     host: &str,
 ) -> BTreeMap<String, Redacted> {
     let view = HostValues::new(&at.scope, Some(host), None);
-    let asked = probes.iter().filter(|_| !step.sensitive);
-    asked.filter_map(|(name, probe)| Some((name.clone(), redactor.redact(probe.request(&view)?)))).collect()
+    let asked: Vec<_> = if step.sensitive { Vec::new() } else { probes.iter().collect() };
+    asked.into_iter().filter_map(|(name, probe)| Some((name.clone(), redactor.redact(probe.request(&view)?)))).collect()
 }
 
 /// Returns the values that a pick reads, by candidate host; none for a sensitive step.

@@ -39,7 +39,10 @@ pub(super) fn hear(log: &RunLog) -> LinkRecorder {
             LinkRequest::Answer(ask, answer) => {
                 // the rest of that answer is the old file, whose secrets the redactor does not know
                 let mut lines = answer.stdout.split_inclusive(|byte| *byte == b'\n');
-                let stdout = lines.next().filter(|_| ask.call == "file-compare").unwrap_or(&answer.stdout);
+                let stdout = match lines.next() {
+                    Some(first) if ask.call == "file-compare" => first,
+                    _ => &answer.stdout,
+                };
                 let is_private =
                     ask.call == "read" && ask.argv.iter().flatten().any(|path| reports_private(path, answer));
                 let names = is_private.then(|| private_text(&String::from_utf8_lossy(stdout)));

@@ -295,7 +295,8 @@ fn expand(pattern: &str, home: Option<&Path>) -> Vec<PathBuf> {
     };
     let mut found = Vec::from_iter(start);
     for part in pattern.split('/') {
-        let Some(glob) = Glob::new(part).ok().filter(|_| part.contains(['*', '?', '['])) else {
+        let glob = if part.contains(['*', '?', '[']) { Glob::new(part).ok() } else { None };
+        let Some(glob) = glob else {
             found = found.iter().map(|folder| folder.join(part)).collect();
             continue;
         };

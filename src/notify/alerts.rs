@@ -116,7 +116,10 @@ pub(super) fn update(
 
 /// Gives the findings of a runbook whose file has moved to its new check. On a server, a name stands for one runbook.
 fn follow_moved_files(open: &mut [Alert], round: &CheckRound<'_>) {
-    for old in open.iter_mut().flat_map(|alert| &mut alert.findings).filter(|_| round.server.is_some()) {
+    if round.server.is_none() {
+        return;
+    }
+    for old in open.iter_mut().flat_map(|alert| &mut alert.findings) {
         if let Some(check) = round.checks.iter().find(|check| check.runbook == old.runbook && check.file != old.file) {
             (old.file, old.check) = (check.file.clone(), check.id());
         }

@@ -92,7 +92,8 @@ impl ServedInventory {
             check.complete().is_some_and(|result| result.symptom() == Some(Symptom::Present))
         };
         let skipped = round.checks.iter().filter(has_symptom).filter_map(|check| self.skipped_survey(check).cloned());
-        let unseen = round.checks.iter().filter(|_| !self.knows(&round.inventory)).filter_map(stored);
+        let unseen: Vec<_> =
+            if self.knows(&round.inventory) { Vec::new() } else { round.checks.iter().filter_map(stored).collect() };
         let overtaken =
             round.checks.iter().filter(has_symptom).filter_map(stored).filter(|pair| pair.1 == Health::Healthy);
         skipped.chain(unseen.chain(overtaken).map(|(survey, _)| survey)).collect()

@@ -237,7 +237,10 @@ fn list(heading: &str, names: &BTreeSet<String>) -> Vec<String> {
 
 /// `web-1`, or `3 hosts`.
 fn named(names: &BTreeSet<String>, plural: &str) -> String {
-    names.first().filter(|_| names.len() == 1).cloned().unwrap_or_else(|| format!("{} {plural}", names.len()))
+    match names.first() {
+        Some(only) if names.len() == 1 => only.clone(),
+        _ => format!("{} {plural}", names.len()),
+    }
 }
 
 fn are(names: &BTreeSet<String>, plural: &str) -> String {

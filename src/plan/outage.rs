@@ -315,7 +315,7 @@ impl<'a> Walk<'a, '_> {
                     }
                     all.extend(placed_after(step, &placement, &self.today));
                     all.extend(self.services(step, &placement));
-                    let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
+                    let entries = step.undo_entries();
                     all.extend(entries.map(|entry| PlacedStep {
                         role: NeedRole::Undo,
                         reads: true,

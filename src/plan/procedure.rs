@@ -113,9 +113,10 @@ fn is_turned_off(around: &[&Step]) -> bool {
 /// Says so if a failure undoes this change without a command of the person.
 fn on_failure(book: &Runbook, nested: &NestedStep<'_>) -> Option<String> {
     let groups = nested.around.iter().rev().filter_map(|outer| Some(outer.on_failure.as_ref()?.value));
-    let mut settings =
-        groups.chain([book.on_failure]).filter(|_| nested.step.changes_hosts() && nested.step.can_be_undone());
-    settings.find_map(|setting| match setting {
+    if !nested.step.changes_hosts() || !nested.step.can_be_undone() {
+        return None;
+    }
+    groups.chain([book.on_failure]).find_map(|setting| match setting {
         OnFailure::Undo => Some("refloat undoes what it can of this, without asking.".to_owned()),
         OnFailure::Ask => Some("refloat asks whether to undo this.".to_owned()),
         OnFailure::Stop | OnFailure::Continue => None,

@@ -311,8 +311,8 @@ pub fn find_kit(from: &Path, name: &str) -> Option<PathBuf> {
 /// The kits that a file can name, with their files.
 pub fn kits(from: &Path) -> IndexMap<String, PathBuf> {
     let libraries = libraries();
-    let above = from.ancestors().skip(1).filter(|_| !built_in::is_below(from)).chain([Path::new("")]);
-    let above = above.chain(libraries.iter().map(PathBuf::as_path));
+    let above: Vec<&Path> = if built_in::is_below(from) { Vec::new() } else { from.ancestors().skip(1).collect() };
+    let above = above.into_iter().chain([Path::new("")]).chain(libraries.iter().map(PathBuf::as_path));
     let own = above.flat_map(kit_folders).flat_map(std::fs::read_dir).flatten().flatten().map(|entry| entry.path());
     let built_in = built_in::files().into_iter().filter(|file| file.ends_with(KIT));
     let folders = own.chain(built_in.filter_map(|file| file.parent().map(Path::to_owned)));

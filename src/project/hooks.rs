@@ -100,9 +100,12 @@ impl Hooks {
                 if !is_met {
                     let near = suggest(wanted, all.keys().map(String::as_str).filter(|name| *name != wanted));
                     let lists = "`refloat runbooks` lists them; read-only runbooks and hooks have no hooks";
-                    diags
-                        .error("no-runbook", pattern.span, format!("`{wanted}` matches no recovery"))
-                        .help(near.filter(|_| !all.contains_key(wanted)).unwrap_or_else(|| lists.to_owned()));
+                    diags.error("no-runbook", pattern.span, format!("`{wanted}` matches no recovery")).help(
+                        match near {
+                            Some(near) if !all.contains_key(wanted) => near,
+                            _ => lists.to_owned(),
+                        },
+                    );
                 }
             }
         }

@@ -91,7 +91,7 @@ fn screen(view: &DiagnosisView, layout: Layout, look: TerminalStyle) -> Vec<Stri
         sections.push(causes.iter().flat_map(|cause| paragraph(&lead, 2, &cause.message, look)).collect());
         let lead = format!("{} ", look.paint(DIM, "·"));
         // after a recovery, the logs speak of the outage that it has ended
-        let remarks = remarks.iter().filter(|_| layout.is_whole || *state == Health::Outage);
+        let remarks = if layout.is_whole || *state == Health::Outage { remarks.iter() } else { [].iter() };
         sections.push(remarks.flat_map(|remark| paragraph(&lead, 2, remark, look)).collect());
         sections.push(match view.state {
             Health::Healthy => risks::in_full(found.service(), &found.risks, look),

@@ -51,9 +51,9 @@ pub(super) fn similar(texts: &[String], state: &RunState) -> Vec<String> {
 pub(super) fn causes(reason: &str, state: &RunState) -> Vec<String> {
     let mut causes: Vec<String> = Vec::new();
     for clause in reason.split("; ") {
-        match causes.last_mut().filter(|_| about(clause, state).is_none()) {
-            Some(cause) => cause.extend(["; ", clause]),
-            None => causes.push(clause.to_owned()),
+        match causes.last_mut() {
+            Some(cause) if about(clause, state).is_none() => cause.extend(["; ", clause]),
+            _ => causes.push(clause.to_owned()),
         }
     }
     similar(&causes, state)

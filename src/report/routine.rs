@@ -89,5 +89,5 @@ pub(super) fn is_inner(kind: &EventKind, state: &RunState) -> bool {
 pub(super) fn shown_as<'a>(step: &'a str, phase: UnitPhase, state: &RunState) -> &'a str {
     let uses = |path: &&str| state.step(path, phase).is_some_and(|step| step.action == "use" && step.stage.is_open());
     let mut around = step.match_indices('/').map(|(end, _)| &step[..end]);
-    around.find(uses).filter(|_| phase == UnitPhase::Apply).unwrap_or(step)
+    if phase == UnitPhase::Apply { around.find(uses).unwrap_or(step) } else { step }
 }

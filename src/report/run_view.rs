@@ -37,10 +37,10 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         exit: closed.map(|closed| end_exit(state, closed.verdict)),
         why: closed.map(|closed| end_reason(closed, state)).unwrap_or_default(),
         code: closed.and_then(|closed| closed.reason.code),
-        answers: closed
-            .filter(|_| header.mode == RunMode::Check)
-            .map(|closed| answers(state, closed))
-            .unwrap_or_default(),
+        answers: match closed {
+            Some(closed) if header.mode == RunMode::Check => answers(state, closed),
+            _ => Vec::new(),
+        },
         kept: Vec::new(),
         outputs: Vec::new(),
         next: Vec::new(),

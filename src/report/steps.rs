@@ -195,7 +195,8 @@ fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (
         counts.iter().map(|(words, n)| if counts.len() == 1 { (*words).to_owned() } else { format!("{n} {words}") });
     let mark = results.first().map(|result| result.mark).unwrap_or_default();
     let troubled = matches!(mark, StatusMark::Bad | StatusMark::Doubt);
-    match opened.map(|step| &step.stage).filter(|_| !troubled) {
+    let stage = if troubled { None } else { opened.map(|step| &step.stage) };
+    match stage {
         Some(StepStage::Open) if alive => (StatusMark::Start, "running".to_owned(), None),
         Some(StepStage::Open | StepStage::Interrupted) => (StatusMark::Doubt, "interrupted".to_owned(), None),
         // its commands succeeded, but a wait failed

@@ -125,7 +125,11 @@ pub fn cut(text: &str, width: usize) -> String {
     };
     let mut short: String = text.chars().take_while(fits).collect();
     let word = short.rfind(' ').filter(|at| *at > short.len() / 2 && short.len() - at <= SHORT_WORD);
-    short.truncate(word.filter(|_| !text[short.len()..].starts_with(' ')).map_or(short.len(), |at| at + 1));
+    if let Some(at) = word
+        && !text[short.len()..].starts_with(' ')
+    {
+        short.truncate(at + 1);
+    }
     short.push('…');
     short
 }

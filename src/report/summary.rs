@@ -85,9 +85,9 @@ impl Summary {
         let owes_work = state.owes_work();
         let duties = of(HostState::Duty).filter(|row| view.owes && row.outcome == "open");
         let duties = duties.filter(|row| owes_work || refloat_base::hooks::is_hook(&row.step));
-        let duties = duties.map(|row| match row.what.lines().next().filter(|_| !is_brief) {
-            Some(why) => format!("{}: {why}", name(row)),
-            None => name(row),
+        let duties = duties.map(|row| match row.what.lines().next() {
+            Some(why) if !is_brief => format!("{}: {why}", name(row)),
+            _ => name(row),
         });
         let outputs = view
             .outputs

@@ -152,7 +152,8 @@ pub(super) fn expand(
             }
         }
     }
-    for (part, needs) in all.needs.iter().filter(|_| all.whole).collect::<Vec<_>>() {
+    let needs = if all.whole { &all.needs[..] } else { &[] };
+    for (part, needs) in needs {
         for (kind, name) in needs.unmet(&tree) {
             diags
                 .error("include", part.span, format!("the part `{}` needs a {kind} `{}`", part.value, name.value))

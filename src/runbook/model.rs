@@ -425,6 +425,11 @@ impl Step {
         matches!(&self.body, StepBody::Action(action) if action.writes_files())
     }
 
+    /// The steps of its `undo` list. `undo: again` has none of its own.
+    pub fn undo_entries(&self) -> impl Iterator<Item = &Self> {
+        (!self.is_undone_by_itself()).then(|| self.undo.steps()).into_iter().flatten()
+    }
+
     /// Whether it has `undo: again`, which runs its own action.
     pub fn is_undone_by_itself(&self) -> bool {
         self.undo.steps().any(|entry| match (&self.body, &entry.body) {

@@ -67,8 +67,11 @@ impl CauseMessages {
             .chain(found.all().iter().map(|finding| finding.evidence.cause()));
         let text = |cause| {
             let findings = found.of(cause).map(|finding| finding.evidence.sentence(&finding.hosts));
-            let details =
-                found.details(cause).filter(|_| found.has(cause)).map(|detail| detail.sentence(&found.hosts(cause)));
+            let details: Vec<_> = if found.has(cause) {
+                found.details(cause).map(|detail| detail.sentence(&found.hosts(cause))).collect()
+            } else {
+                Vec::new()
+            };
             distinct(findings.chain(details)).join(" ")
         };
         Self(all.map(|cause| (cause, text(cause))).collect())

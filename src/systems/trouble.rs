@@ -81,7 +81,10 @@ impl ServerTrouble {
         // only a group has the end of a long line
         let whole = |error: &String| {
             let group = exit.groups.iter().find(|group| own_message(&group.text) == own_message(error));
-            group.filter(|_| error.ends_with('…')).map_or(error, |group| &group.text).clone()
+            match group {
+                Some(group) if error.ends_with('…') => group.text.clone(),
+                _ => error.clone(),
+            }
         };
         Self {
             log: exit.errors.iter().find(|error| explains(error)).map(whole),

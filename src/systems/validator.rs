@@ -51,7 +51,7 @@ impl SettingsValidator {
         let is_apart = |file: &&String| !folders.iter().any(|folder| Path::new(file).starts_with(folder));
         let apart = files.iter().chain(malformed_file).filter(is_apart);
         let places: Vec<String> = folders.iter().chain(apart).cloned().collect();
-        if defaults || places.is_empty() {
+        if *defaults || places.is_empty() {
             return None;
         }
         let program = launch.program.as_deref()?;

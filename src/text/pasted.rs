@@ -45,7 +45,10 @@ pub fn as_meant(text: &str) -> Cow<'_, str> {
 
 /// The cause of a syntax error, if it is a fence, or a false space up to its line.
 pub(super) fn cause(source: SourceId, text: &str, error: &Diagnostic) -> Option<Diagnostic> {
-    let at = error.span.filter(|_| error.code != "text-too-large")?.start as usize;
+    if error.code == "text-too-large" {
+        return None;
+    }
+    let at = error.span?.start as usize;
     let fenced = lines(text).find_map(|(start, line)| {
         let value = line.split_once(": ").map(|(_, value)| value).filter(|value| value.trim_start().starts_with("```"));
         let rest = Some(line).filter(|line| fence(line)).or(value)?.trim_start();

@@ -109,7 +109,8 @@ impl Reader<'_, '_> {
                 _ => continue,
             };
             let tree = Tree::new(node, span);
-            let tree = match at.tag_span().and_then(|tag| tag.slice(self.text)).filter(|_| tag.is_some()) {
+            let written_tag = if tag.is_some() { at.tag_span().and_then(|tag| tag.slice(self.text)) } else { None };
+            let tree = match written_tag {
                 Some("!vault" | "!vault-encrypted") => marked(VAULT, tree),
                 Some("!unsafe") => marked(UNSAFE, tree),
                 Some(tag) if !tag.strip_prefix("!!").is_some_and(|name| TYPES.contains(&name)) => {

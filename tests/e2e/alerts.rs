@@ -26,7 +26,10 @@ fn play(browser: &Browser, lab: &TestLab, story: &str) {
 #[test]
 #[ignore = "needs a lab"]
 fn full_disk_is_freed_from_its_alert() {
-    let Some(browser) = Browser::find().filter(|_| namespaces() && monitoring()) else { return };
+    let Some(browser) = Browser::find() else { return };
+    if !namespaces() || !monitoring() {
+        return;
+    }
     let lab = TestLab::up(LabSpec::numbered("web", 10, "web"));
     play(&browser, &lab, "disk");
     assert_eq!(lab.say("web-7", "ls /srv/data"), "today.log");
@@ -35,6 +38,9 @@ fn full_disk_is_freed_from_its_alert() {
 #[test]
 #[ignore = "needs a lab"]
 fn crashing_pod_shows_its_log() {
-    let Some(browser) = Browser::find().filter(|_| kubernetes() && monitoring()) else { return };
+    let Some(browser) = Browser::find() else { return };
+    if !kubernetes() || !monitoring() {
+        return;
+    }
     play(&browser, &TestLab::up(LabSpec::built_in("kubernetes", 1)), "pod");
 }

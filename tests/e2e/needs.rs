@@ -42,7 +42,7 @@ enum Need {
 /// Renames the need of each changing step, and adds the IDs of those that have such a need.
 fn remove(tree: &mut Value, need: Need, ids: &mut Vec<String>) {
     let only_reads = tree.get("http").is_some_and(|request| request["method"].as_str().is_none_or(|it| it == "GET"));
-    let id = tree["id"].as_str().filter(|_| CHANGING.iter().any(|key| tree.get(key).is_some()) && !only_reads);
+    let id = if CHANGING.iter().any(|key| tree.get(key).is_some()) && !only_reads { tree["id"].as_str() } else { None };
     let Some(id) = id.map(str::to_owned) else {
         let inside: Vec<&mut Value> = match tree {
             Value::Array(all) => all.iter_mut().collect(),
@@ -141,7 +141,9 @@ impl<'a> Bench<'a> {
                 assert!(!is_red || check["ready"] == false, "{check:#}");
                 let said =
                     of_step(check, "unchecked").iter().filter_map(|one| one["code"].as_str().map(str::to_owned)).min();
-                why = why.take().or(said.filter(|_| !is_red).map(|code| format!("{need:?} {code}").to_lowercase()));
+                if !is_red {
+                    why = why.take().or(said.map(|code| format!("{need:?} {code}").to_lowercase()));
+                }
                 is_red.then_some(*need)
             });
             // a step that stays green must be reported as unchecked

@@ -22,7 +22,9 @@ const QUESTIONS: &str = "
 fn reword(event: &mut Value) {
     for key in ["reason", "message", "expects", "summary", "text"] {
         // the text of an answer is what a person typed
-        if let Some(sentence) = event[key].as_str().filter(|_| event["event"] != "answered") {
+        if let Some(sentence) = event[key].as_str()
+            && event["event"] != "answered"
+        {
             event[key] = format!("in other words, {}", sentence.to_uppercase()).into();
         }
     }

@@ -17,7 +17,7 @@ impl Browser {
         not_quick("a browser");
         let found = in_path("chromium").and_then(|program| in_path("node").and_then(|_| install()).map(|()| program));
         let here = tier("browser", found.clone().map(drop));
-        found.ok().filter(|_| here).map(|program| Self { program })
+        if here { found.ok().map(|program| Self { program }) } else { None }
     }
 
     /// Runs a script of `tests/fixtures/browser`, which must succeed.

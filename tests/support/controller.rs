@@ -132,7 +132,11 @@ impl<'a> Controller<'a> {
                 fs::read(entry.path().join("environ")).is_ok_and(|it| String::from_utf8_lossy(&it).contains(&own));
             let pid = entry.file_name().to_str().and_then(|it| Pid::from_raw(it.parse().ok()?));
             // it may have ended with another
-            let _ = pid.filter(|_| is_own).map(|pid| kill_process(pid, Signal::KILL));
+            if let Some(pid) = pid
+                && is_own
+            {
+                let _ = kill_process(pid, Signal::KILL);
+            }
         }
     }
 

@@ -299,7 +299,8 @@ impl Document<'_> {
     fn replace(&self, Step { parent, key, value, .. }: &Step<'_>, new: &NewValue) -> Splice {
         let (span, start) = (value.span.range(), value.span.range().start);
         let old = &self.text[span.clone()];
-        let Some(key) = key.filter(|_| !self.is_flow(parent)) else {
+        let key = if self.is_flow(parent) { None } else { key };
+        let Some(key) = key else {
             let gap = if old.is_empty() { " " } else { "" };
             return (span, format!("{gap}{}", self.in_flow(parent, start, new, old)));
         };

@@ -118,7 +118,7 @@ pub(super) fn doubt(command: &CommandProbe, found: &ProbeResult) -> Option<Strin
         |line: &&str| line.ends_with(": command not found") || line.contains("eval: ") && line.ends_with("not found");
     // `||` may handle the missing program
     let has_no_fallback = matches!(command, CommandProbe::Shell { text, .. } if !text.source().contains("||"));
-    stderr?.lines().find(is_missing).filter(|_| has_no_fallback).map(clip)
+    if has_no_fallback { stderr?.lines().find(is_missing).map(clip) } else { None }
 }
 
 /// A failure that the exit code passes off as an answer, as in `! client | grep -q web`.

@@ -71,7 +71,7 @@ impl Probe {
             varies |= roots.any(|root| matches!(root.as_str(), "run" | "outputs" | "outcomes"));
         });
         let written = || format!("{} {}", self.kind.key(), clip(first.unwrap_or_default()));
-        self.request(scope).filter(|_| !varies).unwrap_or_else(written)
+        if varies { written() } else { self.request(scope).unwrap_or_else(written) }
     }
 
     /// The success condition, as a phrase that follows [`Probe::asked`]: "exists".

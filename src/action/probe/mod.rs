@@ -162,7 +162,10 @@ impl Probe {
     /// Why `gather` cannot keep a value. A table is kept with its unknown cells, since its other cells are right.
     pub fn unfit<'v>(&self, value: &'v Value) -> Option<&'v str> {
         let has_cells = matches!((&self.parse, value), (Some(ParseFormat::Table), Value::List(_) | Value::Map(_)));
-        value.gap()?.reason().filter(|_| !self.keeps_unknown() && !self.in_look && !has_cells).map(AsRef::as_ref)
+        if self.keeps_unknown() || self.in_look || has_cells {
+            return None;
+        }
+        value.gap()?.reason().map(AsRef::as_ref)
     }
 
     /// The value that `gather` keeps: `value` if set, else the kind's main field. If an optional probe did not succeed,

@@ -49,7 +49,10 @@ pub fn fresh(paths: &[PathBuf], common: &CommonArgs) -> Result<(Inventory, Sourc
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let inventory = inventory(paths, RefreshPolicy::Now, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
-    Ok((inventory.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?, sources))
+    if exit != Exit::Ok {
+        return Err(Exit::Text);
+    }
+    Ok((inventory.ok_or(Exit::Text)?, sources))
 }
 
 /// Prints which file a runbook is read from, if a user might expect another one.

@@ -276,8 +276,8 @@ impl Run {
                 let verdict =
                     stop.verdict(!changed().is_subset(&before), self.progress.no_return.lock().contains(&duty.host));
                 // only the operator can resolve an unknown outcome, so add the commands for that
-                let ways = stop.next.iter().filter(|_| stop.kind == StopKind::Unknown);
-                let ways = ways.filter(|way| !(self.operator.is_served() && needs_terminal(way)));
+                let ways = if stop.kind == StopKind::Unknown { &stop.next[..] } else { &[] };
+                let ways = ways.iter().filter(|way| !(self.operator.is_served() && needs_terminal(way)));
                 let why = ways.fold(format!("{path}: {}", stop.reason), |why, way| format!("{why}; {way}"));
                 Ok(DutyResult::Stopped(verdict, why))
             }

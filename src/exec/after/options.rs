@@ -81,7 +81,11 @@ impl RunOptions {
                 state.steps().any(|step| matches!(outcome(state, &step.step), Some(StepOutcome::Failed { .. })));
             let retries = is_free && (failed || has_to_retry(state));
             options.resume = Some(if retries { ResumeMode::Retry } else { ResumeMode::Continue });
-            options.skip = plan.filter(|_| is_free).map(|plan| skippable(plan, state)).unwrap_or_default();
+            if let Some(plan) = plan
+                && is_free
+            {
+                options.skip = skippable(plan, state);
+            }
             options.unknown = unknown;
         }
         if let Some(plan) = plan.filter(|plan| can_be_undone(plan, state)) {

@@ -50,7 +50,10 @@ impl HostLocks<'_> {
         let news = self.links().into_iter().filter_map(|link| {
             let mut told = told.lock();
             let before = told.get(link.host());
-            let stage = before.filter(|_| is_hook(step)).map_or(&stage, |record| &record.stage).clone();
+            let stage = match before {
+                Some(record) if is_hook(step) => record.stage.clone(),
+                _ => stage.clone(),
+            };
             let record = UnfinishedRun { stage, ..records.remove(link.host())? };
             let text = (before != Some(&record)).then(|| record.text())?;
             told.insert(link.host().to_owned(), record);

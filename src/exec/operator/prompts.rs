@@ -210,7 +210,8 @@ impl Prompts<'_> {
             stop.reason.code,
             Some(ReasonCode::GuardFailed | ReasonCode::GuardUnknown | ReasonCode::SymptomAbsent)
         );
-        match self.memory.filter(|_| !is_judged).and_then(|memory| memory.decided(&due)) {
+        let decided = if is_judged { None } else { self.memory.and_then(|memory| memory.decided(&due)) };
+        match decided {
             Some(UNDO) => return Ok(Some(OnFailure::Undo)),
             Some(CONTINUE) => return Ok(Some(OnFailure::Continue)),
             _ => {}

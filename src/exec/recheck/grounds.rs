@@ -85,7 +85,12 @@ fn texts_of(step: &Step, is_condition: bool) -> Vec<&dyn AnyText> {
 fn given_up_targets(step: &Step) -> Vec<&str> {
     let StepBody::Gate(gate) = &step.body else { return Vec::new() };
     let paths = gate.loses.iter().flat_map(Expr::references).map(|reference| reference.path.as_slice());
-    paths.filter_map(|path| path.get(1).filter(|_| path[0] == "targets")).map(String::as_str).collect()
+    paths
+        .filter_map(|path| match path {
+            [root, name, ..] if root == "targets" => Some(name.as_str()),
+            _ => None,
+        })
+        .collect()
 }
 
 impl<'a> Recheck<'a> {
@@ -127,7 +132,11 @@ impl<'a> Recheck<'a> {
     pub(super) fn grounds(&self) -> Vec<Ground<'a>> {
         let book = &self.run.plan.runbook;
         let earlier = book.leading_to(self.step).into_iter().filter(|step| book.is_ground(step));
-        let own = book.around(self.step).into_iter().chain([self.step]).filter(|_| self.step.is_irreversible());
+        let own: Vec<_> = if self.step.is_irreversible() {
+            book.around(self.step).into_iter().chain([self.step]).collect()
+        } else {
+            Vec::new()
+        };
         let cuts_off = |end: &&Step| {
             end.ending().is_some() && book.ended_by(end).is_none_or(|user| user.encloses(&self.step.path))
         };

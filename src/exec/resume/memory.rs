@@ -216,8 +216,10 @@ impl ResumeMemory {
 
     /// Returns the stops of the hosts that left a step in this pass; none if failures are retried.
     pub(crate) fn left(&self, at: &WalkPosition, step: &Step) -> Vec<RunStop> {
-        let left = self.state.left().iter().filter(|_| !self.again.retry_failed);
-        left.filter(|left| left.step == step.path && left.pass == at.pass).map(again).collect()
+        if self.again.retry_failed {
+            return Vec::new();
+        }
+        self.state.left().iter().filter(|left| left.step == step.path && left.pass == at.pass).map(again).collect()
     }
 
     /// Whether a batch has started, judged by its number or by the units of its hosts.

@@ -76,14 +76,20 @@ impl Run {
         }
         self.units().restage(&mut attempts, &ready, &begun).await?;
         let elsewhere = attempts.iter().any(|attempt| attempt.placement.is_elsewhere());
-        let acting = attempts.iter().filter(|_| !elsewhere).map(|attempt| attempt.placement.subject.clone());
-        let mut watching = self.watch(at, step, &hosts, &acting.collect::<Vec<_>>()).await?;
+        let acting: Vec<_> = if elsewhere {
+            Vec::new()
+        } else {
+            attempts.iter().map(|attempt| attempt.placement.subject.clone()).collect()
+        };
+        let mut watching = self.watch(at, step, &hosts, &acting).await?;
         let parts = self.units().begin(at, action, step, &attempts, ready, begun).await?;
         let logs: Vec<LogsToMark> = parts.iter().map(|part| watching.logs(&part.placement.subject)).collect();
         // an action that waits for a state can stop early when its log shows a forbidden line
         let waits = action.effect() == RerunEffect::Idempotent;
-        let cuts: HostCancelTokens =
-            hosts.iter().filter(|_| waits).map(|host| (host.clone(), CancellationToken::new())).collect();
+        let mut cuts = HostCancelTokens::default();
+        if waits {
+            cuts.extend(hosts.iter().map(|host| (host.clone(), CancellationToken::new())));
+        }
         let work = join_all(parts.iter().zip(logs).map(|(part, logs)| {
             let cut = cuts.get(&part.placement.subject).cloned().unwrap_or_default();
             async move {

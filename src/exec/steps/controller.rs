@@ -152,7 +152,7 @@ pub(crate) async fn set_outputs(
             replay_unit(at, step, &unit)?;
             continue;
         }
-        let outputs = said.outputs.iter().filter(|_| !step.sensitive);
+        let outputs: Vec<_> = if step.sensitive { Vec::new() } else { said.outputs.iter().collect() };
         log.end(key, Outcome::Ok, outputs::written(outputs, log.redactor()), 0).await?;
         for (name, value) in &said.outputs {
             // masked, but still a string: released versions let command lines read it

@@ -164,9 +164,9 @@ fn behind_files<'a>(
         let last = |file: usize| {
             (file..parts.len()).take_while(|&index| std::ptr::eq(parts[index].step, parts[file].step)).last()
         };
-        match file.and_then(last).filter(|_| moves) {
-            Some(file) => ((file, parts.len() - n), true),
-            None => ((n, 0), follows),
+        match file.and_then(last) {
+            Some(file) if moves => ((file, parts.len() - n), true),
+            _ => ((n, 0), follows),
         }
     };
     let places: Vec<_> = parts.iter().enumerate().map(place).collect();

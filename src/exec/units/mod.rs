@@ -198,7 +198,8 @@ impl<'a> Units<'a> {
                 let outcome = Outcome::Failed { reason: error.reason().redact(self.log.redactor()) };
                 let exit: IndexMap<String, Value> =
                     exit.map(|exit| ("exit".to_owned(), exit.into())).into_iter().collect();
-                (outcome, outputs::written(exit.iter().filter(|_| !step.sensitive), self.log.redactor()), &**printed)
+                let shown: Vec<_> = if step.sensitive { Vec::new() } else { exit.iter().collect() };
+                (outcome, outputs::written(shown, self.log.redactor()), &**printed)
             }
             Err(ActionError::Cancelled { reason: why, printed }) => {
                 (Outcome::Cancelled { reason: self.log.redactor().redact(why) }, UnitOutputs::default(), &**printed)

@@ -89,7 +89,8 @@ fn skipped(state: &RunState) -> IndexMap<String, IndexSet<String>> {
         if let Some((SkipReason::ByOperator, reason)) = step.stage.skipped() {
             all.entry(reason.to_string()).or_default().insert(step.step.clone());
         }
-        let answers = step.openings.iter().filter(|_| step.action == "manual").flat_map(|opening| &opening.answers);
+        let openings = if step.action == "manual" { &step.openings[..] } else { &[] };
+        let answers = openings.iter().flat_map(|opening| &opening.answers);
         for (by, _) in answers.filter_map(|asked| asked.accepted()).filter(|(_, text)| *text == ExpectedAnswer::SKIP) {
             all.entry(format!("skipped by {by}")).or_default().insert(step.step.clone());
         }

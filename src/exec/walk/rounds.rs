@@ -232,7 +232,8 @@ impl Run {
         self.record_round(looping, index, ends, (&told, &not_yet)).await.map_err(here)?;
         if let Some(why) = failures(&told, ReasonCode::RepeatUnmet, self.clock.now()) {
             let why = why.prefixed(format!("still not done after {}", count(index as usize + 1, "round")));
-            let stop = RunStop::of(StopKind::Failed, why).on(spent.into_iter().filter(|_| step.hosts.is_some()));
+            let hosts: Vec<_> = if step.hosts.is_some() { spent.into_iter().collect() } else { Vec::new() };
+            let stop = RunStop::of(StopKind::Failed, why).on(hosts);
             self.give_up(at, looping, stop).await?;
         }
         if pauses {

@@ -151,7 +151,10 @@ fn describe(folder: &Folder) -> EtcdLog {
         mark_at: log.mark.as_ref().map(|(index, _)| *index).filter(|index| *index <= log.commit),
         marks: log.marks.iter().map(|(at, mark)| (format!("{}@{}", at.term, at.index), mark.clone())).collect(),
         removed: log.removed(),
-        members: members.filter(|_| known).or_else(|| error.is_none().then(Vec::new)),
+        members: match members {
+            Some(members) if known => Some(members),
+            _ => error.is_none().then(Vec::new),
+        },
         db: match &folder.db {
             Ok(db) => Some(db.used),
             Err(FormatFault::Damaged(_)) => Some(false),
@@ -166,8 +169,10 @@ fn describe(folder: &Folder) -> EtcdLog {
         started: known.then_some(log.mark.is_some()),
         size: Some(files.fold(0, |sum: u64, file| sum.saturating_add(file.size))),
         db_size: Some(folder.db_size),
-        takeover: (folder.segments.last().filter(|_| state == LogState::Read))
-            .and_then(|segment| takeover::of(log, &segment.name)),
+        takeover: match folder.segments.last() {
+            Some(segment) if state == LogState::Read => takeover::of(log, &segment.name),
+            _ => None,
+        },
         skimmed: log.has_skipped,
         state,
         error,

@@ -78,7 +78,7 @@ impl Look {
         let written = if pod.is_running { None } else { self.time("FinishedAt") };
         // a container that has ended with its node has this reason
         let earlier = time::stamp(&text(&pod.end["startedAt"]), 0).map(|(at, _)| at);
-        let starts = earlier.filter(|_| pod.end["reason"] != "Unknown").into_iter().collect();
+        let starts = if pod.end["reason"] == "Unknown" { Vec::new() } else { earlier.into_iter().collect() };
         self.log =
             pod.log.clone().map(|log| Log { records: record::parse(&log, 0), written, starts, ..Log::default() });
     }

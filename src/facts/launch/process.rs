@@ -93,14 +93,22 @@ impl<'a> Table<'a> {
             (self.differs(answer, "mnt") || self.differs(answer, "root")).then(|| format!("/proc/{pid}/root"));
         launch.user = answer.user();
         launch.folder = folder.map(|folder| if folder.is_empty() { "/" } else { folder }.into());
-        launch.log = log.filter(|_| container.is_none()).map(Into::into).or(launch.log);
+        if let Some(log) = log
+            && container.is_none()
+        {
+            launch.log = Some(log.into());
+        }
         launch.container = container.map(Into::into);
         launch.args = args.to_vec();
         launch.env = variables.map(|(name, value)| (name.into(), value.into())).collect();
-        launch.program = answer.get("program").filter(|_| !is_script).map(Into::into).or_else(|| {
+        let program = if is_script { None } else { answer.get("program") };
+        launch.program = program.map(Into::into).or_else(|| {
             let name = if container.is_some() { base(called) } else { called };
             let is_findable = name.starts_with('/') || !name.contains('/');
-            Some(self.answers.ask("program", Some(name).filter(|_| is_findable)?, "")?.line("path")?.into())
+            if !is_findable {
+                return None;
+            }
+            Some(self.answers.ask("program", name, "")?.line("path")?.into())
         });
         if let Some(part) = ["environ", "cwd", "root"].iter().find(|part| answer.failed(part)) {
             launch.fail(denied(&format!("/proc/{pid}/{part}")));

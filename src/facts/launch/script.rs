@@ -244,7 +244,9 @@ impl<'a> Start<'a> {
     /// Runs a function or a command of the shell itself.
     fn builtin(&mut self, words: &[String]) -> Option<(Truth,)> {
         let (name, args) = words.split_first()?;
-        if let Some(body) = self.functions.get(name).filter(|_| command::unwrap(words).is_none()).cloned() {
+        if let Some(body) = self.functions.get(name).cloned()
+            && command::unwrap(words).is_none()
+        {
             let params = self.scope.params.iter().take(1).chain(args).cloned().collect();
             let outer = std::mem::replace(&mut self.scope.params, params);
             self.block(&body, Some(true));
@@ -266,7 +268,7 @@ impl<'a> Start<'a> {
             }
             ("set", _) => {
                 let flag = args.iter().rfind(|arg| arg.starts_with(['-', '+']) && arg.contains('a'));
-                let flag = flag.or(args.first().filter(|_| args.iter().any(|arg| arg == "allexport")));
+                let flag = if args.iter().any(|arg| arg == "allexport") { flag.or(args.first()) } else { flag };
                 self.exports_all = flag.map_or(self.exports_all, |flag| flag.starts_with('-'));
             }
             ("shift", _) => {

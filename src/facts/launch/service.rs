@@ -144,7 +144,10 @@ impl<'a> Service<'a> {
             program: server.program,
             args: server.args,
             env: server.env,
-            binds: self.unit.filter(|_| supervisor == "systemd").map(Unit::binds).unwrap_or_default(),
+            binds: match self.unit {
+                Some(unit) if supervisor == "systemd" => unit.binds(),
+                _ => Vec::new(),
+            },
             ..outline
         };
         let fields = [("user", &mut launch.user), ("folder", &mut launch.folder), ("log", &mut launch.log)];

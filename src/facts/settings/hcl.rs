@@ -160,7 +160,10 @@ impl<'a> Parser<'a> {
                 self.rest = &body[length + line.len()..];
                 let text = &body[..length];
                 let bare: Option<String> = text.split_inclusive('\n').map(|line| line.strip_prefix(indent)).collect();
-                return Ok(bare.filter(|_| head.starts_with('-')).unwrap_or_else(|| text.to_owned()));
+                return Ok(match bare {
+                    Some(bare) if head.starts_with('-') => bare,
+                    _ => text.to_owned(),
+                });
             }
             length += line.len();
         }

@@ -52,7 +52,7 @@ impl<'a> Sources<'a> {
         if !self.has_paths() {
             return (Vec::new(), false);
         }
-        let defaults = query.default_files.iter().filter(|_| self.named.is_empty());
+        let defaults = if self.named.is_empty() { query.default_files.iter() } else { [].iter() };
         let mut places = Vec::new();
         for (source, path) in self.named.iter().copied().chain(defaults.map(|path| ("default_files", path.as_str()))) {
             match self.absolute(path) {
@@ -79,8 +79,8 @@ impl<'a> Sources<'a> {
     /// The values of a flag or variable, in order; `None` if the source is a path in the files.
     pub fn given(&self, source: &String) -> Option<Vec<&'a str>> {
         let flags = self.flags.of(std::slice::from_ref(source)).into_iter().map(|(_, value)| value);
-        let values = flags.chain(variable(self.launch, source)).filter(|_| !self.files_only);
-        source.starts_with(['-', '$']).then(|| values.collect())
+        let values = if self.files_only { Vec::new() } else { flags.chain(variable(self.launch, source)).collect() };
+        source.starts_with(['-', '$']).then_some(values)
     }
 
     /// A path from the root, without `.` and needless slashes; `None` if only a start can work it out.

@@ -98,7 +98,7 @@ impl Kit {
 
     /// The names and groups of the hosts of `refloat lab up N`.
     pub(crate) fn hosts(&self, n: u16) -> Vec<(String, String)> {
-        let own = [(self.name().replace('-', "_"), None)].into_iter().filter(|_| self.fields.groups.is_empty());
+        let own = self.fields.groups.is_empty().then(|| (self.name().replace('-', "_"), None));
         let groups = self.fields.groups.iter().map(|(name, group)| (name.value.clone(), group.clone())).chain(own);
         let mut hosts = Vec::new();
         for (name, group) in groups {

@@ -91,7 +91,11 @@ impl<'a> KitStarter<'a> {
             {
                 continue;
             }
-            step.title.iter().filter(|_| outputs.is_empty()).for_each(|title| progress(title));
+            if let Some(title) = &step.title
+                && outputs.is_empty()
+            {
+                progress(title);
+            }
             let output = self.run(command, host).and_then(|output| self.value(command, &output)).map_err(|error| {
                 let key = if on_hosts { "setup" } else { "values" };
                 let host = host.map(|host| format!(" for {}", host.name)).unwrap_or_default();
@@ -115,7 +119,8 @@ impl<'a> KitStarter<'a> {
         let script = format!("set -e; {}", self.texts.render(text, host)?);
         let time = step.timeout.as_ref().map_or(TIMEOUT, |time| time.0);
         let limit = Limit::new(time, &|| false).with_output();
-        match host.filter(|_| command.on_hosts) {
+        let host = if command.on_hosts { host } else { None };
+        match host {
             Some(host) if step.until.is_some() => limit.until(self.lab, &host.name, &script),
             Some(host) => limit.run(self.lab, &host.name, &script),
             None => {

@@ -99,8 +99,8 @@ fn first_act(random: &RandomSettings, seed: u64) -> Option<GeneratedOutage> {
     let during = writer.during();
     let is_from_host = random.from_host && world.inventory.is_none() && seed % 2 == 1;
     let from = writer.dice.some(&world.hosts, usize::from(is_from_host)).pop();
-    let condition =
-        writer.dice.choose(random.conditions.iter().map(|condition| (*condition, 1))).filter(|_| seed % 4 < 2);
+    let condition = writer.dice.choose(random.conditions.iter().map(|condition| (*condition, 1)));
+    let condition = if seed % 4 < 2 { condition } else { None };
     Some(GeneratedOutage {
         lab: lab.clone(),
         from,

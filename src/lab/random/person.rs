@@ -254,7 +254,8 @@ impl<'a> Person<'a> {
             let patience = if named.is_empty() { if passes || works { WAITS } else { 1 } } else { usize::from(passes) };
             // a recovery that has failed may wait for the repair of a cause
             let waits_for_repair = has_failed && named.iter().any(|hit| !hit.kind.hides());
-            match first.filter(|_| !waits_for_repair) {
+            let next = if waits_for_repair { None } else { first };
+            match next {
                 _ if rounds == ROUNDS || is_futile || is_there => {}
                 Some(first) => {
                     followed.push(first.clone());

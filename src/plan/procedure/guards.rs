@@ -18,8 +18,9 @@ pub(super) fn guards(nested: &NestedStep<'_>, before_changes: bool) -> Vec<Strin
         _ => return Vec::new(),
     };
     if let Some(title) = &step.title {
-        let messages = guards.iter().filter(|_| before_changes).filter_map(|guard| message(guard, &[". "]));
-        let quoted: Vec<String> = messages.map(|message| format!("\"{message}\"")).collect();
+        let messages = guards.iter().filter_map(|guard| message(guard, &[". "]));
+        let quoted: Vec<String> =
+            if before_changes { messages.map(|message| format!("\"{message}\"")).collect() } else { Vec::new() };
         let stops = (!quoted.is_empty()).then(|| format!(" It may stop with {}.", quoted.join(", or ")));
         return vec![sentence(title) + &stops.unwrap_or_default()];
     }

@@ -92,7 +92,8 @@ fn leaders(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdic
     require(leader.is_none_or(|leader| has(world.claiming() & world.reachable(), leader)), "`leader` does not lead")?;
     // a leader that cannot be asked or read may have a majority, or not
     let is_open = world.silent | world.hung | world.stalled | world.unread() | world.deaf | lost == 0;
-    let Some(true_leader) = world.leader().filter(|_| world.claiming().is_power_of_two()) else {
+    let only_leader = if world.claiming().is_power_of_two() { world.leader() } else { None };
+    let Some(true_leader) = only_leader else {
         return require(
             !advice.leads || !is_open || advice.state == QuorumHealth::Outage,
             "`leads` holds, and no writes are taken",

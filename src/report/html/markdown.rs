@@ -62,7 +62,10 @@ pub fn first_line(line: &str, parts: &[String]) -> Markup {
             break;
         }
     }
-    paragraph(&first).filter(|_| after(line, &first.concat()) == Some("")).unwrap_or_else(|| text(line))
+    match paragraph(&first) {
+        Some(paragraph) if after(line, &first.concat()) == Some("") => paragraph,
+        _ => text(line),
+    }
 }
 
 /// The rest of a text that begins with the same words. A long question has lost its empty lines.

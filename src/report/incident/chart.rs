@@ -30,7 +30,7 @@ pub(super) fn chart(view: &IncidentView) -> Markup {
                 svg viewBox={ "0 0 " (WIDTH) " 10" } preserveAspectRatio="none" {
                     @for (n, event) in events.iter().enumerate() {
                         @let is_end = *is_run && event.mark != refloat_view::StatusMark::Start;
-                        @let end = events.get(n + 1).filter(|_| !is_end).map_or(if is_end { 0 } else { WIDTH }, |next| x(next));
+                        @let end = if is_end { 0 } else { events.get(n + 1).map_or(WIDTH, |next| x(next)) };
                         rect.(tone(event.mark)) x=(x(event)) width=((end - x(event)).max(LEAST)) height="10" {
                             title { (text(&event.what)) }
                         }

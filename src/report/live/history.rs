@@ -472,7 +472,7 @@ fn entry_lines(same: &[&Entry], look: TerminalStyle) -> Vec<String> {
         all => {
             let mut texts: IndexSet<String> =
                 all.iter().map(|unit| without_host(&text(unit), &unit.view.host)).collect();
-            texts.pop().filter(|_| texts.is_empty()).unwrap_or_default()
+            if texts.len() == 1 { texts.pop().unwrap_or_default() } else { String::new() }
         }
     };
     let hosts = escape(&host_list(same.iter().map(|entry| &entry.view.host), LIST.min(look.width / 2)));

@@ -44,7 +44,7 @@ struct Lints<'a> {
 impl Lints<'_> {
     /// `sudo` in commands.
     fn habits(&self, step: &Step) {
-        let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
+        let entries = step.undo_entries();
         for body in std::iter::once(&step.body).chain(entries.map(|entry| &entry.body)) {
             match body {
                 StepBody::Action(action) => {

@@ -129,7 +129,7 @@ impl Check<'_> {
         probes.extend(step.own_guards().iter().chain(step.guards()).filter_map(|guard| guard.probe()));
         probes.extend(step.progress());
         all.extend(probes.into_iter().filter_map(|probe| self.command_of(step, probe.invoked()?, Some(probe))));
-        let undo = step.undo.steps().filter(|_| !step.is_undone_by_itself());
+        let undo = step.undo_entries();
         step.flow.always.iter().chain(undo).for_each(|other| self.collect(other, all));
     }
 

@@ -80,7 +80,7 @@ fn check_step(step: &Step, scope: Option<Span>, diags: &Diagnostics) {
 impl super::Check<'_> {
     /// Checks an `undo` list in the scope of its step.
     pub(super) fn undo_list(&mut self, step: &Step, place: &super::NameScope) {
-        let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
+        let entries = step.undo_entries();
         for body in entries.flat_map(|entry| std::iter::once(&entry.body).chain(&entry.besides)) {
             self.body(body, place);
         }

@@ -81,9 +81,11 @@ impl MountPath {
         let mut mounted = String::with_capacity(html.len());
         for piece in html.split_inclusive(&start) {
             let name = piece.strip_suffix(&start).and_then(|before| before.rsplit_once(' '));
-            match piece.strip_suffix('/').filter(|_| name.is_some_and(|(_, name)| ADDRESSES.contains(&name))) {
-                Some(before) => mounted.extend([before, self.path(), "/"]),
-                None => mounted.push_str(piece),
+            match piece.strip_suffix('/') {
+                Some(before) if name.is_some_and(|(_, name)| ADDRESSES.contains(&name)) => {
+                    mounted.extend([before, self.path(), "/"])
+                }
+                _ => mounted.push_str(piece),
             }
         }
         mounted.into()

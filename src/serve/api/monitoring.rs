@@ -85,7 +85,8 @@ fn add_clusters(gauges: &mut Gauges, board: &Board) {
     for one in &board.clusters {
         let [survey, inventory] = [("survey", one.survey.as_str()), ("inventory", one.inventory.as_str())];
         for state in Health::ALL {
-            let is = u8::from(one.state().filter(|_| !one.outdated).unwrap_or(Health::Unknown) == state);
+            let known = if one.outdated { None } else { one.state() };
+            let is = u8::from(known.unwrap_or(Health::Unknown) == state);
             gauges.set(
                 ("refloat_cluster_state", "The state of the cluster."),
                 &[survey, inventory, ("state", state.word())],

@@ -90,7 +90,7 @@ pub(super) fn state(one: &ServedCluster, now: Timestamp) -> Markup {
     html! {
         (badge(mark(one), one.state().map_or("never checked", Health::word)))
         (lasting(one, now))
-        @if let Some(read) = one.read.filter(|_| !one.is_in_trouble() || one.outdated) { span.meta { " · " (age(read, now)) } }
+        @if let Some(read) = one.read && (!one.is_in_trouble() || one.outdated) { span.meta { " · " (age(read, now)) } }
         @if one.outdated { " " span.pill.doubt { "outdated" } }
     }
 }

@@ -83,7 +83,8 @@ impl Status {
     pub fn gate(&self, caller: &Caller, typed: &Fields) -> Section {
         let body = html! {
             span hidden data-title=(text(&self.title())) {}
-            @if let Some(asked) = self.question.as_ref().or(self.next_round.as_ref().filter(|_| self.approval.is_none())) {
+            @let next_round = if self.approval.is_none() { self.next_round.as_ref() } else { None };
+            @if let Some(asked) = self.question.as_ref().or(next_round) {
                 // the key keeps one question's input out of the next, unless each of several people gives a secret
                 @let key = if asked.sensitive { asked.step.clone() } else { asked.question.to_string() };
                 section.card #question data-key=(key) {

@@ -61,9 +61,10 @@ pub(super) async fn by_api(host: &InspectedHost<'_>, login: RequestLogin) -> Rea
         ReadingResult::Empty(_) if login == RequestLogin::Given => {
             let own = client.secretly().get("consul", "/v1/acl/token/self").await;
             let is_refused = matches!(own, Ok(HttpAnswer { status: 403 | 500, .. }));
-            trouble::error(&own)
-                .filter(|_| is_refused)
-                .map_or(ReadingResult::Hidden(WANTED), ReadingResult::LoginRefused)
+            match trouble::error(&own) {
+                Some(error) if is_refused => ReadingResult::LoginRefused(error),
+                _ => ReadingResult::Hidden(WANTED),
+            }
         }
         result => result,
     }

@@ -70,7 +70,7 @@ fn describe<'a>(host: &InspectedHost<'a>, server: &ConsulServer) -> risks::RiskS
         other_files: Vec::from_iter(config.ca_path.clone()),
         validator: validator(own),
         license: next_start::LicenseFile::of(&own.settings, config.license.as_ref()),
-        compared: compared.into_iter().flatten().filter(|_| server.is_up).collect(),
+        compared: if server.is_up { compared.into_iter().flatten().collect() } else { Vec::new() },
         ..risks::RiskSubject::new(host, &own.settings)
     }
 }

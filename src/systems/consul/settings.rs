@@ -307,8 +307,8 @@ impl Own<'_> {
             || server.own.version.is_none() && self.settings.launch.found == Some(false);
         let is_in_sight = first([&volume.unmounted, &volume.broken_link, &volume.error]).is_none();
         server.has_data = has_raft.filter(|has_raft| *has_raft || is_its_folder && is_in_sight);
-        server.own.unmounted =
-            first([&volume.unmounted, &volume.broken_link.clone().filter(|_| has_raft != Some(true))]);
+        let broken_link = if has_raft == Some(true) { None } else { volume.broken_link.clone() };
+        server.own.unmounted = first([&volume.unmounted, &broken_link]);
         server.own.has_folder = top.is_none_or(|folder| folder.exists);
         let is_mount = volume.mount.is_some() && volume.mount == volume.path;
         server.own.movable_data = if is_mount { server.raft_dir.clone() } else { folder.clone() };
@@ -415,7 +415,7 @@ impl Own<'_> {
         server.rpc_address = vars.rpc_address.clone().unwrap_or_else(|| place(&ip, &rpc));
         server.own.serf_address = vars.serf_address.clone().unwrap_or_else(|| place(&ip, &serf));
         let is_guess = first([&vars.rpc_address, &vars.consul_address, &own]).is_none();
-        server.own.rpc_places = addresses.filter(|_| is_guess).map(|ip| place(ip, &rpc)).collect();
+        server.own.rpc_places = if is_guess { addresses.map(|ip| place(ip, &rpc)).collect() } else { Vec::new() };
         server.own.rpc_places.push(server.rpc_address.clone());
         let port = self.rpc_port().or(member.tags.get("port").cloned());
         server.own_rpc_address =

@@ -303,7 +303,7 @@ pub fn row(server: &EtcdServer, row: &quorum::SurveyRow, advice: &Advice, copies
         "reachable": row.reachable,
         "running": is_asked.then_some(server.subject.running),
         "voter": row.voter,
-        "leader": row.leader.filter(|_| is_asked && !server.live.closed),
+        "leader": if is_asked && !server.live.closed { row.leader } else { None },
         "index": server.own.disk.index.filter(|index| *index > 0),
         "why": why,
     })

@@ -182,7 +182,11 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
         version: if own.problem.is_none() { tool("version=").map(Into::into) } else { None },
         path: tool("path=").map(Into::into),
         program: if is_static { tool("program=") } else { launch.program.as_deref() }.unwrap_or("etcd").into(),
-        addresses: found.addresses.iter().filter(|_| is_read).map(|address| address.ip.clone()).collect(),
+        addresses: if is_read {
+            found.addresses.iter().map(|address| address.ip.clone()).collect()
+        } else {
+            Vec::new()
+        },
         peer_flags: config.peer_flags().join("|"),
         log: log.clone().unwrap_or_default(),
         volume: volume.clone(),

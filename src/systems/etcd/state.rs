@@ -380,7 +380,8 @@ impl EtcdServer {
             terms: read::terms(&disk.terms),
             floor: None,
         };
-        reading.id = disk.member.clone().filter(|_| self.is_copy()).or(own.entry.clone().map(|entry| entry.id));
+        let on_disk = if self.is_copy() { disk.member.clone() } else { None };
+        reading.id = on_disk.or(own.entry.clone().map(|entry| entry.id));
         reading.address = Some(own.address.clone());
         reading.leader = self.leader(all);
         reading.serves = *serves;

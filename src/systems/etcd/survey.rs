@@ -168,7 +168,7 @@ fn sort(cluster: &EtcdCluster<'_>, found: &Findings) -> EtcdSurvey {
         learners: cluster.among(&cluster.learners, lacks_vote).only_if(leads),
         best: HostSet::of(&advice.newest),
         replace: broken.intersection(able).without(&are.ahead).only_if(may_replace && away.is_empty()),
-        gone: gone.iter().filter(|_| may_replace).map(|member| member.id.clone()).collect(),
+        gone: if may_replace { gone.iter().map(|member| member.id.clone()).collect() } else { Vec::new() },
         force: clear && force.refused.is_none(),
         split: force.refused == Some(QuorumRefusal::Partition),
         no_data: clear && !advice.restore.hosts.is_empty() && !never_formed,

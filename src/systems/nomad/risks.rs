@@ -61,7 +61,7 @@ async fn describe<'a>(host: &InspectedHost<'a>, server: &NomadServer) -> risks::
         Some(SharedSetting::next("acl.enabled", acls.to_string())),
         Some(SharedSetting::next("tls.rpc", is_on(&config.tls_rpc_on).to_string())),
         config.encrypt.as_deref().map(|key| SharedSetting::next("The digest of encrypt", digest(Some(key)))),
-        if bootstraps {
+        if *bootstraps {
             None
         } else {
             config.expect.as_ref().map(|count| SharedSetting::next("bootstrap_expect", count))

@@ -101,7 +101,10 @@ async fn read_own(host: &InspectedHost<'_>, vars: &NomadVars) -> NomadServer {
     server.own.acls = config.acls || is_on(&config.acls_on);
     server.own.bootstraps = config.expect.as_deref() == Some("1");
     server.own.uses_vault = config.keyrings.iter().any(|keyring| keyring.label.as_deref() == Some("transit"));
-    server.data_dir = folder.filter(|_| serves).unwrap_or("/opt/nomad/data/server".into());
+    server.data_dir = match folder {
+        Some(folder) if serves => folder,
+        _ => "/opt/nomad/data/server".into(),
+    };
     let node_name = format!("{}.{region}", config.name.as_deref().or(settings.hostname.as_deref()).unwrap_or_default());
     server.settings_paths = distinct(settings.files.iter().chain(&settings.folders));
     server.settings_error.clone_from(&settings.error);

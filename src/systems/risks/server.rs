@@ -99,7 +99,11 @@ pub(super) async fn read(server: &RiskSubject<'_>) -> RiskAnswers {
     let certificates = distinct(server.tls.iter().flat_map(|tls| [&tls.cert, &tls.ca]).flatten());
     let (certificates, services, next_start) = tokio::join!(
         join_all(certificates.into_iter().map(certificate).collect::<Vec<_>>()),
-        join_all(server.services.iter().filter(|_| server.runs).map(|name| host.service(name)).collect::<Vec<_>>()),
+        join_all(if server.runs {
+            server.services.iter().map(|name| host.service(name)).collect()
+        } else {
+            Vec::new()
+        }),
         ask_if(server.runs, next_start::ask(host, server)),
     );
     RiskAnswers { certificates, services, next_start: next_start.unwrap_or_default() }

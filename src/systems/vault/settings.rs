@@ -184,7 +184,8 @@ async fn read_disk(host: &InspectedHost<'_>, server: &mut VaultServer, all_work:
         _ => (volume.writable == Some(false))
             .then(|| format!("{} is read-only", volume.mount.as_deref().unwrap_or("its volume"))),
     });
-    server.user = user.or(db.owner.as_deref().filter(|_| db.exists == Some(true))).unwrap_or("vault").into();
+    let owner = if db.exists == Some(true) { db.owner.as_deref() } else { None };
+    server.user = user.or(owner).unwrap_or("vault").into();
     let unmounted = server.disk.unmounted.clone().or(raft.unmounted);
     server.volume = Volume { unmounted, full: db.full.max(raft.full), error: db.error.or(raft.error), ..raft };
     let id = id.and_then(ScriptOutput::text).unwrap_or_default();

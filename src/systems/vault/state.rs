@@ -61,7 +61,7 @@ async fn ask(host: &InspectedHost<'_>, server: &mut VaultServer, all: &[VaultSer
     let caller = read::expecting_silence(host, away);
     let file = [server.own.certificate.as_deref()];
     let hasty = host.within(5);
-    let ca = server.own.config.join_ca.as_deref().filter(|_| file[0].is_some());
+    let ca = if file[0].is_some() { server.own.config.join_ca.as_deref() } else { None };
     // a standby passes requests on to a dead leader, and they hang. The ports tell sooner whether that is so
     let may_hang = !leads && all.iter().any(|old| !old.is_up && server.own.follows.as_ref() == Some(&old.rpc_address));
     let (ports, file, ca, mut request) = tokio::join!(
@@ -98,7 +98,7 @@ async fn ask(host: &InspectedHost<'_>, server: &mut VaultServer, all: &[VaultSer
         server.profile.trouble.request = trouble::error(answer);
     }
     // Vault answers every read from its memory, also while no write ends
-    server.own.request = request.map(|answer| match answer.ok().filter(|_| !server.signs.disk_hangs()) {
+    server.own.request = request.map(|answer| match if server.signs.disk_hangs() { None } else { answer.ok() } {
         Some(HttpAnswer { status: ..400, .. }) => ServingState::Ok,
         Some(_) => ServingState::Refused,
         None => ServingState::Hung,

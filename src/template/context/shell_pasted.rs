@@ -107,7 +107,8 @@ impl ShellScript {
         for (n, (at, line, begins)) in self.lines().enumerate() {
             let whole = at + line.len() - line.trim_start().len()..at + line.len();
             let output = || Leftover::new("pasted-output", whole.clone(), "this line is output, and would be run", "");
-            match session.get(n).filter(|_| has_prompts) {
+            let in_session = if has_prompts { session.get(n) } else { None };
+            match in_session {
                 // the first fence opens backticks, so the second is not bare
                 _ if fence(line) && (begins || found.iter().any(|first: &Leftover| first.code == "pasted-fence")) => {
                     found.push(Leftover::new("pasted-fence", whole.clone(), "a Markdown fence in a command", ""));

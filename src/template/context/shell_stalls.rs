@@ -65,8 +65,7 @@ impl ShellScript {
         for (at, command) in self.commands.iter().enumerate() {
             let (words, wrappers) = unwrapped(&command.words);
             let Some(program) = words.first().filter(|word| !functions.contains(&word.text.as_str())) else { continue };
-            let inner =
-                || Self::new(&passed_on(words).filter(|_| depth > 0)?).stalls_within(depth - 1).into_iter().next();
+            let inner = || Self::new(&passed_on(words)?).stalls_within(depth.checked_sub(1)?).into_iter().next();
             let Some(stall) = stalls::judge(words).or_else(inner) else { continue };
             let is_piped = |command: &&Simple| command.next.starts_with('|') && command.next != "||";
             let pipeline = self.commands[at..].iter().take_while(is_piped).count();

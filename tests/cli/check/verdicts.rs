@@ -502,7 +502,10 @@ fn what_is_foreseen_is_what_a_run_does() {
             let last = acts.iter().rposition(|act| matches!(act, Act::File(p, _) | Act::Gone(p) if *p == path));
             let Some((n, Act::File(_, content))) = last.map(|n| (n, &acts[n])) else { continue };
             let of = foreseen(&document).into_iter().find(|(word, _)| *word == format!("s{n} would_change"));
-            let Some((_, diff)) = of.filter(|_| run.code == Some(0)) else { continue };
+            if run.code != Some(0) {
+                continue;
+            }
+            let Some((_, diff)) = of else { continue };
             let come = diff.lines().skip(1).filter_map(|line| line.strip_prefix('+'));
             let come: String = come.map(|line| line.strip_suffix(" (no line end)").unwrap_or(line)).collect();
             let written = fs::read_to_string(env.path("out").join(format!("p{path}"))).expect("a file");

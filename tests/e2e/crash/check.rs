@@ -259,7 +259,7 @@ impl Whole {
         }
         let missing = self.outcomes.keys().filter(|(step, _)| !section.keys().any(|(s, _)| s == step));
         problems.extend(missing.map(|(step, _)| format!("{step} is nowhere in the report")));
-        if let Some(step) = events.iter().rev().find_map(|e| e["step"].as_str().filter(|_| e["event"] == "step_opened"))
+        if let Some(step) = events.iter().rev().filter(|e| e["event"] == "step_opened").find_map(|e| e["step"].as_str())
         {
             step.clone_into(&mut point.step);
         }

@@ -34,7 +34,10 @@ fn changing(folder: &Path) -> Vec<(String, PathBuf)> {
         let text = yaml(&file);
         let changes = text["steps"].is_array() && text["risk"] != "read-only";
         let drill = companion(&file, "drill.yaml").unwrap_or_default();
-        Some((text["runbook"].as_str().filter(|_| changes)?.to_owned(), drill))
+        if !changes {
+            return None;
+        }
+        Some((text["runbook"].as_str()?.to_owned(), drill))
     };
     entries(folder).into_iter().filter_map(book).collect()
 }

@@ -21,7 +21,9 @@ fn id(step: &Value) -> &str {
 fn lists(steps: &Value, way: &str, all: &mut Vec<String>) {
     all.push(way.to_owned());
     for (n, step) in steps.as_array().into_iter().flatten().enumerate() {
-        if let Some(inner) = step.get("steps").filter(|_| step["reach"] != "later") {
+        if let Some(inner) = step.get("steps")
+            && step["reach"] != "later"
+        {
             lists(inner, &format!("{way}/{n}/steps"), all);
         }
     }

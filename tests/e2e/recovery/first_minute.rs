@@ -251,7 +251,9 @@ fn sitting_mends_the_stack() {
     });
 
     let (mut terminal, mut asked) = (Terminal::start(&mut user.types("diagnose node-1")), Vec::new());
-    while let Some(prompt) = terminal.prompt().filter(|_| asked.len() < 20) {
+    while let Some(prompt) = terminal.prompt()
+        && asked.len() < 20
+    {
         if prompt.starts_with("Wait for node-2") {
             power("on");
         }

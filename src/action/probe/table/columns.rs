@@ -99,7 +99,7 @@ pub(super) fn is_padded(head: &Words, rows: &[Words]) -> bool {
 pub(super) fn of_rows(head: &Words, rows: &[Words]) -> Vec<Column> {
     let is_padded = is_padded(head, rows);
     let signs = |pair: &[Word]| -> Vec<Sign> {
-        rows.iter().filter(|_| is_tight(pair)).map(|row| sign(&pair[0], &pair[1], row)).collect()
+        if is_tight(pair) { rows.iter().map(|row| sign(&pair[0], &pair[1], row)).collect() } else { Vec::new() }
     };
     let signs: Vec<Vec<Sign>> = head.all.windows(2).map(signs).collect();
     // df, ps and lsblk put a single blank between columns

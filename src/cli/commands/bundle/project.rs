@@ -48,7 +48,8 @@ impl ProjectFiles {
             let (mut sources, diags) = (Sources::default(), Diagnostics::new());
             let loaded = project::runbook(&file, None, &mut sources, &diags);
             // a built-in runbook is valid, unless the user has another version of a part of it
-            let Some(loaded) = loaded.filter(|_| built_in::is_below(&file) || !diags.has_errors()) else {
+            let loaded = if built_in::is_below(&file) || !diags.has_errors() { loaded } else { None };
+            let Some(loaded) = loaded else {
                 print::error(format!("{0} is invalid; type: refloat validate {0}", file.display()));
                 return Err(Exit::Text);
             };

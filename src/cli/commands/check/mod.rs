@@ -262,10 +262,12 @@ impl Terminal<'_> {
                 let progress = is_quiet.then(|| ProgressLine::show(&format!("Checking {number} of {all}: {name}")));
                 let one = self.check(runbook, planned).await;
                 // lines below it must stay
-                progress
-                    .filter(|_| !self.shows_changes() && one.state.is_ok())
-                    .into_iter()
-                    .for_each(ProgressLine::erase);
+                if let Some(progress) = progress
+                    && !self.shows_changes()
+                    && one.state.is_ok()
+                {
+                    progress.erase();
+                }
                 one
             });
         }

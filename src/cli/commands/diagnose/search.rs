@@ -88,7 +88,8 @@ impl<'a> ClusterSearch<'a> {
         self.drop_needless(diagnoser)?;
         for (survey, system) in surveys.iter_mut().zip(&mut self.systems) {
             // a named host that is silent may be a member that nobody has told
-            let untold = silent.iter().filter(|_| system.is_short() && self.list.is_some());
+            let untold: Vec<_> =
+                if system.is_short() && self.list.is_some() { silent.iter().collect() } else { Vec::new() };
             let hosts: IndexSet<&String> = system.hosts.iter().chain(untold).collect();
             let hosts =
                 diagnoser.inventory.hosts().map(|host| host.name.to_string()).filter(|name| hosts.contains(name));
@@ -276,7 +277,8 @@ impl<'a> ClusterSearch<'a> {
 
     /// Saves the hosts and their groups: to the file of `--save-inventory`, or at a terminal if the user agrees.
     pub async fn offer_to_save(&self, surveys: &[Survey]) -> Result<Option<PathBuf>, Exit> {
-        let Some(list) = self.list.as_ref().filter(|_| !self.systems.is_empty()) else {
+        let list = if self.systems.is_empty() { None } else { self.list.as_ref() };
+        let Some(list) = list else {
             let unused = self
                 .args
                 .save_inventory

@@ -140,7 +140,10 @@ fn load(file: &Path, common: &CommonArgs) -> Result<(String, RandomSettings), Ex
             .help("it declares the labs, the faults and the client; see `refloat schema drill`");
     }
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
-    drill.filter(|_| exit == Exit::Ok).and_then(|drill| Some((drill.name.value, drill.random?))).ok_or(Exit::Text)
+    if exit != Exit::Ok {
+        return Err(Exit::Text);
+    }
+    drill.and_then(|drill| Some((drill.name.value, drill.random?))).ok_or(Exit::Text)
 }
 
 /// The outages to play, with their seeds. Labs that this machine cannot run are left out.

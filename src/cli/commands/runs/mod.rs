@@ -325,8 +325,11 @@ fn print_rows(runs: &[ListedRun], newest: &[RunId], duties: bool) {
     let mut lines = Vec::new();
     for (run, line) in runs.iter().zip(run_list::lines(runs, newest, width)) {
         lines.push(line);
-        let shown = run.duties.iter().filter(|_| duties);
-        lines.extend(shown.map(|duty| escape(&format!("  {}/{}  {}", duty.host, duty.step, duty.reason))));
+        if duties {
+            lines.extend(
+                run.duties.iter().map(|duty| escape(&format!("  {}/{}  {}", duty.host, duty.step, duty.reason))),
+            );
+        }
     }
     sayln!("{}", lines.join("\n"));
 }

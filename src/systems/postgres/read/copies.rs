@@ -20,8 +20,10 @@ pub async fn read(
     let primary = leader.map(|n| (&hosts[n].0, &servers[n]));
     let each = hosts.iter().zip(&*servers).map(|((host, _), server)| async move {
         let mut listed = copies::of_server(host, &server.data, context.copies).await?;
-        for copy in listed.iter_mut().flat_map(|all| &mut all.copies).filter(|_| context.copies) {
-            compare(host, server, copy, primary).await;
+        if context.copies {
+            for copy in listed.iter_mut().flat_map(|all| &mut all.copies) {
+                compare(host, server, copy, primary).await;
+            }
         }
         Some(listed)
     });

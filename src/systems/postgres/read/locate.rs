@@ -71,7 +71,7 @@ pub fn cluster(
     unit.file = unit.file.or(passed.and_then(|word| word.rsplit('=').next()).map(Into::into));
     unit.port = unit.port.filter(|port| port.parse::<u16>().is_ok());
     let fields = [&launch.service, &launch.program, &unit.folder, &unit.file, &launch.user, &unit.port, &unit.pgport];
-    let fields = fields.map(|field| field.clone().filter(|_| unclear.is_none()).unwrap_or_default());
+    let fields = fields.map(|field| if unclear.is_none() { field.clone().unwrap_or_default() } else { String::new() });
     server.launch = fields.iter().chain(&unclear).cloned().collect::<Vec<_>>().join("|");
     let [service, program, home, file, user, ..] = fields;
     // `postgresql` is Red Hat's real unit, or the group of Debian's

@@ -75,8 +75,8 @@ pub async fn read(
     server.bin = files.get("bin");
     server.lacks = files.all("lacks");
     server.kept_wal = files.all("kept_wal");
-    server.port =
-        files.get("open_port").filter(|_| runs).or(files.get("port")).or(server.given.pg_port).unwrap_or(5432);
+    let open_port = if runs { files.get("open_port") } else { None };
+    server.port = open_port.or(files.get("port")).or(server.given.pg_port).unwrap_or(5432);
     let sockets = if runs { files.get::<String>("open_socket") } else { None };
     let sockets = sockets.or(files.get("unix_socket_directories"));
     server.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);
@@ -88,7 +88,7 @@ pub async fn read(
     // each of these may wait, so they do it together
     let host = &host.with_env(&[("ONLY_NAMES", only_names.then_some("yes"))]);
     let (live, upstream, volume) = tokio::join!(
-        ask_if(runs, live(host, server, files.get("pid").filter(|_| !only_names))),
+        ask_if(runs, live(host, server, if only_names { None } else { files.get("pid") })),
         ask_if(files.has("has", "standby.signal"), ask(host, server, LOGIN, &["upstream"])),
         ask_if(!only_names, examine::volume(host, &server.data, Some(&server.user))),
     );

@@ -43,9 +43,9 @@ fn voters(count: usize) -> Json {
 }
 
 fn merge(answer: &mut Json, patch: &Json) {
-    match patch.as_object().filter(|_| answer.is_object()) {
-        Some(fields) => fields.iter().for_each(|(key, value)| merge(&mut answer[key], value)),
-        None => *answer = patch.clone(),
+    match patch.as_object() {
+        Some(fields) if answer.is_object() => fields.iter().for_each(|(key, value)| merge(&mut answer[key], value)),
+        _ => *answer = patch.clone(),
     }
 }
 
