@@ -101,7 +101,8 @@ impl Contender {
 
     pub fn prepare(&self, fleet: &Fleet<'_>, work: &Workload) -> Prepared {
         let text = |path: &PathBuf| path.display().to_string();
-        let (farm, hosts) = (fleet.farm, fleet.names());
+        let farm = fleet.farm;
+        let hosts = fleet.names();
         match self.who {
             Who::Floor => {
                 let steps = write(farm, "steps.json", &serde_json::to_string(&work.texts()).expect("JSON"));

@@ -28,21 +28,27 @@ impl<'a> Fleet<'a> {
         let machines = Farm::hosts(work.hosts.min(MACHINES));
         start_guests(farm, &machines, (work.hosts - 1) / MACHINES);
         let keys = fs::read_to_string(farm.known_hosts()).expect("the lab's known_hosts");
-        let (mut hosts, mut config, mut known) = (Vec::new(), String::new(), String::new());
+        let mut hosts = Vec::new();
+        let mut config = String::new();
+        let mut known = String::new();
         let mut inventory = format!(
             "inventory: bench\nconnect: {{ ssh_config: {}, user: ops }}\nhosts:\n",
             serde_json::json!(farm.work("ssh_config"))
         );
         for (n, name) in Farm::hosts(work.hosts).into_iter().enumerate() {
-            let (machine, guest) = (&machines[n % MACHINES], n / MACHINES);
-            let (ip, port) = (farm.address(machine), if guest == 0 { 22 } else { 2200 + guest });
+            let machine = &machines[n % MACHINES];
+            let guest = n / MACHINES;
+            let ip = farm.address(machine);
+            let port = if guest == 0 { 22 } else { 2200 + guest };
             let direct: SocketAddr = format!("{ip}:{port}").parse().expect("an address");
             let address = work.round_trip.map_or(direct, |round_trip| delay::relay(direct, round_trip));
             let key = keys.lines().find_map(|line| {
                 let (names, key) = line.split_once(' ')?;
                 names.split(',').any(|name| name == ip).then_some(key)
             });
-            let (key, ip, port) = (key.expect("a host key"), address.ip(), address.port());
+            let key = key.expect("a host key");
+            let ip = address.ip();
+            let port = address.port();
             let _ = if port == 22 { writeln!(known, "{ip} {key}") } else { writeln!(known, "[{ip}]:{port} {key}") };
             let _ = writeln!(config, "Host {name}\n  HostName {ip}\n  Port {port}");
             let _ = writeln!(inventory, "  {name}: {{ address: {ip}, port: {port} }}");
@@ -86,7 +92,8 @@ impl<'a> Fleet<'a> {
                 fs::remove_file(entry.path()).or_else(|_| fs::remove_dir_all(entry.path())).expect("removing");
             }
             if work.kind == Kind::FileAgain {
-                let (file, owner) = (in_home(home, FILE), fs::metadata(home).expect("a home"));
+                let file = in_home(home, FILE);
+                let owner = fs::metadata(home).expect("a home");
                 fs::write(&file, CONTENT).expect("a file");
                 fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).expect("a mode");
                 std::os::unix::fs::chown(&file, Some(owner.uid()), Some(owner.gid())).expect("an owner");
@@ -105,7 +112,8 @@ impl<'a> Fleet<'a> {
         }
         for Host { name, home, .. } in &self.hosts {
             let found = [STEPS, FILE].map(|path| fs::read_to_string(in_home(home, path)).unwrap_or_default());
-            let (expected, log) = ([work.written(), work.file().to_owned()], self.farm.log(contender));
+            let expected = [work.written(), work.file().to_owned()];
+            let log = self.farm.log(contender);
             assert_eq!(found, expected, "{contender} did not do {} on {name}; see {}", work.name, log.display());
         }
     }

@@ -30,7 +30,10 @@ pub fn run(mut command: Command, log: &Path) -> Figures {
     rustix::process::set_child_subreaper(Some(rustix::process::getpid())).expect("adopting orphans");
     let out = File::create(log).expect("a log");
     command.stdin(std::process::Stdio::null()).stderr(out.try_clone().expect("a file")).stdout(out);
-    let (forks, cpu, all, began) = (forked(), children_cpu(), machine_cpu(), Instant::now());
+    let forks = forked();
+    let cpu = children_cpu();
+    let all = machine_cpu();
+    let began = Instant::now();
     let mut child = command.spawn().unwrap_or_else(|error| panic!("{command:?}: {error}"));
     let mut peak = 0;
     let status = loop {
@@ -45,7 +48,8 @@ pub fn run(mut command: Command, log: &Path) -> Figures {
     let tail =
         || std::fs::read_to_string(log).unwrap_or_default().lines().rev().take(20).collect::<Vec<_>>().join("\n");
     assert!(status.success(), "{command:?}: {status}; the end of what it said, the last line first:\n{}", tail());
-    let (cpu, all) = (children_cpu().saturating_sub(cpu), machine_cpu().saturating_sub(all));
+    let cpu = children_cpu().saturating_sub(cpu);
+    let all = machine_cpu().saturating_sub(all);
     Figures { wall, cpu, rest: all.saturating_sub(cpu), peak, forks: forked() - forks }
 }
 

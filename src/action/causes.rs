@@ -56,7 +56,9 @@ impl Cause {
                 Value::Bool(false) => return Ok(None),
                 gap @ Value::Unknown(_) => unknown = unknown.or(Some(gap)),
                 other => {
-                    let (code, written, kind) = (&self.code.value, &condition.source().value, other.kind());
+                    let code = &self.code.value;
+                    let written = &condition.source().value;
+                    let kind = other.kind();
                     return Err(invalid(format!("cause `{code}`: `{written}` is {kind}, not true or false")));
                 }
             }

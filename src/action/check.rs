@@ -354,7 +354,8 @@ pub fn normal(path: &str) -> String {
 
 /// Whether one path equals or contains the other. Follows no links but [`ALIASES`].
 pub(super) fn overlap(a: &str, b: &str) -> bool {
-    let (a, b) = (&normal(a), &normal(b));
+    let a = &normal(a);
+    let b = &normal(b);
     let inside = |inner: &str, outer: &str| {
         inner.strip_prefix(outer.trim_end_matches('/')).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     };
@@ -382,12 +383,14 @@ mod tests {
         let folder = HostEffects::paths("/opt/bin", ["/opt/bin"]);
         let linked = HostEffects::paths("/opt/current", ["/opt/current"]).with_what_is_below();
         let through = file.clone().through_links(true);
-        let (stopped, started) = (HostEffects::service("web", false), HostEffects::service("web", true));
+        let stopped = HostEffects::service("web", false);
+        let started = HostEffects::service("web", true);
         let tools = HostEffects { brings: MayCreate::Paths(vec!["/srv/a".to_owned()]), ..HostEffects::default() };
         let unit = HostEffects::paths("unit", ["/etc/systemd/system/web.service"]);
         let copied =
             |path: &str| HostEffects { brings: MayCreate::Files(vec![path.to_owned()]), ..HostEffects::default() };
-        let (sudoers, anything) = (HostEffects::paths("/etc/sudoers", ["/etc/sudoers"]), HostEffects::default());
+        let sudoers = HostEffects::paths("/etc/sudoers", ["/etc/sudoers"]);
+        let anything = HostEffects::default();
         for (makes, missing, may) in [
             (&file, MissingResource::Program("tool"), true),
             (&file, MissingResource::Program("too"), false),
@@ -432,13 +435,12 @@ mod tests {
 
     #[test]
     fn what_may_decide_what() {
-        let (file, inside, beside) = (
-            HostEffects::paths("/etc/web", ["/etc/web"]),
-            HostEffects::paths("/etc/web/a", ["/etc/web/a"]),
-            HostEffects::paths("/etc/webs", ["/etc/webs"]),
-        );
+        let file = HostEffects::paths("/etc/web", ["/etc/web"]);
+        let inside = HostEffects::paths("/etc/web/a", ["/etc/web/a"]);
+        let beside = HostEffects::paths("/etc/webs", ["/etc/webs"]);
         let through = file.clone().through_links(true);
-        let (service, anything) = (HostEffects::service("web", true), HostEffects::default());
+        let service = HostEffects::service("web", true);
+        let anything = HostEffects::default();
         for (first, then, may) in [
             (&file, &inside, true),
             (&inside, &file, true),

@@ -133,7 +133,8 @@ impl Action for DirectoryAction {
 
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         if self.recursive {
-            let (path, work) = (trees::path(&self.path, cx)?, cx.login.work(cx.timeout));
+            let path = trees::path(&self.path, cx)?;
+            let work = cx.login.work(cx.timeout);
             let wildcard_test = wildcards::refusing_matches(&self.path, &path, 2);
             return Ok(Box::new(removal::Removal { path, permanent: self.permanent, wildcard_test, work }));
         }

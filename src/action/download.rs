@@ -70,7 +70,8 @@ impl Action for DownloadAction {
     }
 
     fn describe(&self) -> ActionDescription {
-        let (path, name) = (written(&self.path), written(&self.r#as));
+        let path = written(&self.path);
+        let name = written(&self.r#as);
         ActionDescription::new(format!("downloads {path} into the journal, which is not encrypted, as {name}"))
     }
 
@@ -193,7 +194,8 @@ fn apart(bytes: &[u8]) -> Option<(Vec<u8>, String)> {
 }
 
 fn simulated_check(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
-    let (answer, exists) = (cat(call, host), host.files.get(call.arg(0)).is_some());
+    let answer = cat(call, host);
+    let exists = host.files.get(call.arg(0)).is_some();
     match answer.exit {
         0 => good(""),
         _ if exists => CommandAnswer { exit: 3, ..answer },

@@ -164,7 +164,8 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
             .help("write `%s` for its path, as in `sshd -t -f %s`");
     }
     // null is a value too
-    let (value, absent) = (value.as_ref().or(tree.get("value")), state == State::Absent);
+    let value = value.as_ref().or(tree.get("value"));
+    let absent = state == State::Absent;
     let refuse = |keys: &[&str], why: &str| {
         for (key, span) in keys.iter().filter_map(|key| Some((key, text::key_span(tree, key)?))) {
             diags.error("not-together", span, format!("`{key}` {why}")).help("remove it");
@@ -306,7 +307,8 @@ impl EditAction {
                     (true, None) => format!("delete the line {shown}"),
                     (true, Some(pattern)) => format!("delete the line that matches `{pattern}`"),
                 };
-                let (dialect, line) = (FileDialect::of_path(path), if *absent { None } else { line });
+                let dialect = FileDialect::of_path(path);
+                let line = if *absent { None } else { line };
                 Ok((
                     EditChange::Line { dialect, grammar: FileGrammar::of_path(path), section, line, find },
                     words,
@@ -349,7 +351,8 @@ impl EditAction {
                     (None, _) => {
                         let value = text.map(|text| one_line("value", text)).transpose()?;
                         let new = |text: String| NewText { own: own.unwrap_or(text.clone()), text, is_secret: secret };
-                        let (dialect, key) = (dialect(*format, path), name("key", key, &['='])?);
+                        let dialect = dialect(*format, path);
+                        let key = name("key", key, &['='])?;
                         EditChange::Setting(SettingAssignment { dialect, section, key, value: value.map(new) })
                     }
                 };

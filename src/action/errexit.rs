@@ -40,7 +40,8 @@ impl Exits {
     fn of(text: &str) -> Arc<Self> {
         EXITS.get(text, || {
             let script = ShellScript::new(text);
-            let (may_stop_early, own_codes) = (script.may_stop_early(), own_codes(&script));
+            let may_stop_early = script.may_stop_early();
+            let own_codes = own_codes(&script);
             let is_in_the_way = script.calls("trap").chain(script.calls("alias")).next().is_some()
                 || script.calls("exec").any(|words| words.iter().all(|word| word.parse::<u8>().is_ok()))
                 || ["exit()", "exit ()", "exit)", "exit|"].iter().any(|name| text.contains(name));

@@ -663,7 +663,8 @@ impl Target {
 
 impl PreparedAction for Target {
     fn unsendable(&self) -> Option<String> {
-        let (size, most) = (self.content.as_ref().map_or(0, Vec::len), MAX_STDIN);
+        let size = self.content.as_ref().map_or(0, Vec::len);
+        let most = MAX_STDIN;
         (size > most)
             .then(|| format!("a file of {size} bytes; the limit is {most}, and `copy` has none"))
             .or_else(|| self.work.unsendable())

@@ -341,7 +341,8 @@ impl PreparedAction for Request {
         logs: LogsToMark,
     ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let (look, timeout) = (writer.look(), self.work.timeout);
+            let look = writer.look();
+            let timeout = self.work.timeout;
             let opened = reach::open(&self.sending, look, &self.login, timeout).await;
             let answer = match opened {
                 Ok(opened) if self.reads && logs.sources.is_empty() => opened.exchange(look, timeout).await,
@@ -360,7 +361,8 @@ impl PreparedAction for Request {
                     });
                 }
                 Err(UnansweredRequest { why, .. }) => {
-                    let (reason, brief) = (why.to_string(), Some(why.brief().to_owned()));
+                    let reason = why.to_string();
+                    let brief = Some(why.brief().to_owned());
                     let printed = ActionOutput { brief, ..ActionOutput::default() };
                     return Err(ActionError::Failed {
                         code: ReasonCode::ActionFailed,

@@ -268,7 +268,8 @@ impl PreparedAction for Symlink {
 
 /// A simulated host's answer to [`SCRIPT`].
 fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
-    let (path, to) = (call.arg(1), call.arg(2));
+    let path = call.arg(1);
+    let to = call.arg(2);
     let now = host.files.get(path);
     let before = now.as_ref().and_then(SimulatedFile::target).map(str::to_owned);
     let verb = match &before {
@@ -286,7 +287,8 @@ fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswe
 
 /// A simulated host's answer to [`UNDO`].
 fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
-    let (path, to) = (call.arg(1), call.arg(2));
+    let path = call.arg(1);
+    let to = call.arg(2);
     let now = host.files.get(path);
     match call.record(host) {
         Some(SimulatedBackup::Item(was))

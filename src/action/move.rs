@@ -95,7 +95,8 @@ impl Action for MoveAction {
     }
 
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
-        let (from, to) = (cx.path(&self.from)?, cx.path(&self.to)?);
+        let from = cx.path(&self.from)?;
+        let to = cx.path(&self.to)?;
         apart(&from, &to).map_err(invalid)?;
         Ok(Box::new(Rename { from, to, follow: self.follow, work: cx.login.work(cx.timeout) }))
     }
@@ -264,7 +265,8 @@ impl PreparedAction for Rename {
 
 /// A simulated host's answer to [`SCRIPT`].
 fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
-    let (from, to) = (call.arg(1), call.arg(2));
+    let from = call.arg(1);
+    let to = call.arg(2);
     match (host.files.get(from), host.files.get(to).is_some()) {
         (Some(_), true) => bad(3, format_args!("{to} already exists")),
         (None, true) => good("done\n"),
@@ -286,7 +288,8 @@ fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswe
 
 /// A simulated host's answer to [`UNDO`].
 fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
-    let (from, to) = (call.arg(1), call.arg(2));
+    let from = call.arg(1);
+    let to = call.arg(2);
     let there = |path| host.files.get(path).is_some();
     match (call.record(host), there(from), there(to)) {
         (None, ..) | (_, true, false) => good("same\n"),

@@ -42,7 +42,9 @@ impl StartedPrograms {
         let tests = |call: &&ShellCall| call.words.iter().any(|word| among("-v -x hash type which", word));
         let is_tested =
             |name: &String| script.all_calls().iter().filter(tests).any(|call| call.words[1..].contains(name));
-        let (mut all, mut placed, mut has_moved) = (Self::default(), Placed::default(), false);
+        let mut all = Self::default();
+        let mut placed = Placed::default();
+        let mut has_moved = false;
         for call in script.all_calls() {
             let changes_lookup = call.words.iter().any(|word| word.starts_with("PATH="))
                 || call.programs.first().is_some_and(|name| among(". alias eval source", name));
@@ -222,7 +224,8 @@ const TAME: &str = "awk bao cd consul curl etcd etcdctl etcdutl find hostname jo
 
 /// The resources that a script may create when it runs in `cwd`.
 pub(super) fn brings(text: &str, cwd: &str) -> MayCreate {
-    let (mut paths, mut all_named) = (Vec::new(), true);
+    let mut paths = Vec::new();
+    let mut all_named = true;
     for ShellCall { programs, is_obscure, words, .. } in ShellScript::new(text).all_calls() {
         let has = |word: &str| words.iter().any(|other| other.contains(word));
         let is_known = |name: &String| among(FILES, name) || among(TAME, name) || name == "command" && has("-v");

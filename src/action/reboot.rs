@@ -193,7 +193,8 @@ impl PreparedAction for Restart {
                     let done = succeed(done, &work)?;
                     let said = String::from_utf8_lossy(&done.stdout);
                     let mut lines = said.lines();
-                    let (before, file) = (lines.next().unwrap_or_default(), lines.next());
+                    let before = lines.next().unwrap_or_default();
+                    let file = lines.next();
                     self.another(writer.look(), before, file).await?;
                 }
                 // the host has restarted, as intended

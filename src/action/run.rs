@@ -223,7 +223,8 @@ impl Action for RunCommand {
 
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let mut command = cx.login.command(cx.timeout);
-        let (mut name, mut inline) = (None, None);
+        let mut name = None;
+        let mut inline = None;
         let mut rules = cx.login.rules;
         match &self.what {
             What::Shell(text) => {
@@ -247,7 +248,8 @@ impl Action for RunCommand {
             command.stdin = cx.render_hidden(stdin)?.into_bytes();
         }
         let work = UnitWork { command, idle: cx.idle_timeout, ..UnitWork::default() };
-        let (ok_codes, ends_connection) = (self.ok_codes.clone(), self.ends_connection);
+        let ok_codes = self.ok_codes.clone();
+        let ends_connection = self.ends_connection;
         let shebang = self.shebang().map(str::to_owned);
         let folder = cx.login.folder.clone();
         let provides = self.provides.iter().map(|name| cx.render(name)).collect::<Result<_, _>>()?;
@@ -338,7 +340,8 @@ impl PreparedAction for Invocation {
         let (brings, mut supplies) = match self.work.script.as_str() {
             "" => of_shell(&shlex::try_join(args.iter().map(String::as_str)).unwrap_or_default(), &[]),
             script if is_launch(script) => {
-                let (name, text) = (self.name.as_deref().unwrap_or_default(), script_file::held(script));
+                let name = self.name.as_deref().unwrap_or_default();
+                let text = script_file::held(script);
                 (MayCreate::Everything, supply::of_foreign(name, &text, args))
             }
             script => of_shell(script, args),

@@ -115,7 +115,8 @@ impl ScriptFile {
         // some interpreters depend on the file extension
         let file = source.name().map_or("script", |name| last_segment(name));
         let [text, file] = [self.text.trim_start(), file].map(shlex::try_quote);
-        let (text, file) = (text.map_err(invalid)?, file.map_err(invalid)?);
+        let text = text.map_err(invalid)?;
+        let file = file.map_err(invalid)?;
         let program = shlex::try_join(words.iter().map(String::as_str)).map_err(invalid)?;
         command.script = format!(
             "{first}{HELD}{text}\nrefloat_name={file}{LAUNCH}{program} \"$refloat_dir/$refloat_name\" \"$@\"\n"

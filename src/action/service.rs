@@ -252,7 +252,8 @@ impl Action for ServiceAction {
             return Err(invalid(format!("invalid service name `{name}`")));
         }
         if let Some(after) = self.kill_after.filter(|after| *after >= cx.timeout) {
-            let (after, timeout) = (seconds(after), seconds(cx.timeout));
+            let after = seconds(after);
+            let timeout = seconds(cx.timeout);
             return Err(invalid(format!(
                 "`kill_after` ({after}) must be shorter than the step's `timeout` ({timeout})"
             )));
@@ -331,7 +332,8 @@ fn limit(timeout: Duration) -> u64 {
 impl Change {
     /// The change script, preceded by `first`.
     fn text(&self, first: &str) -> String {
-        let (limit, factor) = (limit(self.work.timeout), patience::factor());
+        let limit = limit(self.work.timeout);
+        let factor = patience::factor();
         let give_up = if self.wait { None } else { self.login.give_up_after.map(|after| after.as_secs().to_string()) };
         manager::script(
             &self.name,

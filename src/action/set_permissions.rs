@@ -258,7 +258,9 @@ fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Command
     let mut changed = Vec::new();
     for (path, was) in entries {
         let Some(mut item) = host.files.get(&path) else { continue };
-        let (old, made, now) = (access(&was), access(&given(call, was)), access(&item));
+        let old = access(&was);
+        let made = access(&given(call, was));
+        let now = access(&item);
         let ours = |n: usize| old[n] != made[n] && now[n] != old[n];
         if (0..3).any(|n| ours(n) && now[n] != made[n]) {
             return bad(5, format_args!("{path} has been modified since"));

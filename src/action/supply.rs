@@ -54,7 +54,8 @@ const SETTING_UP: [&str; 7] = ["bootstrap", "deploy", "install", "prepare", "pro
 
 /// The effects of a shell script that starts in `cwd`. `args` are its arguments.
 pub(super) fn of_script(text: &str, args: &[String], cwd: &str) -> Vec<LikelySupply> {
-    let (mut all, mut cwd) = (Vec::new(), cwd.to_owned());
+    let mut all = Vec::new();
+    let mut cwd = cwd.to_owned();
     for call in ShellScript::new(text).all_calls() {
         all.extend(of_call(call, &cwd));
         if let [first, folder] = &call.words[..]

@@ -54,7 +54,8 @@ fn top(path: &str, written: &str) -> Result<String, EvalError> {
 
 /// Renders and validates the root of a tree.
 pub(super) fn path(text: &Text<Plain>, cx: &ActionContext<'_>) -> Result<String, EvalError> {
-    let (path, written) = (cx.path(text)?, text.source().as_str());
+    let path = cx.path(text)?;
+    let written = text.source().as_str();
     let is_empty = |value: &&str| cx.render(&Text::<Plain>::from(*value)).is_ok_and(|text| text.is_empty());
     match text.insertions().into_iter().filter_map(|range| written.get(range)).find(is_empty) {
         Some(value) => Err(invalid(format!("`{value}` is empty, so `{written}` has become `{path}`"))),

@@ -263,7 +263,8 @@ impl Diagnostics {
 
     /// Whether an error other than a mistake was recorded inside `span`: then a missing part of it only follows from that.
     pub fn has_errors_within(&self, span: Span) -> bool {
-        let (first, last) = (Span { end: span.start, ..span }, Span { start: span.end, ..span });
+        let first = Span { end: span.start, ..span };
+        let last = Span { start: span.end, ..span };
         // those that begin inside of it: the first of them that ends there too decides
         self.errors.borrow().range(first..=last).any(|error| span.contains(*error))
     }
@@ -297,7 +298,8 @@ mod tests {
         for (n, one) in places.iter().enumerate() {
             for two in &places {
                 let three = places[(n * 7 + 3) % places.len()];
-                let (errors, settled) = (Diagnostics::new(), Diagnostics::new());
+                let errors = Diagnostics::new();
+                let settled = Diagnostics::new();
                 for place in [*one, *two, three, other] {
                     errors.push(Diagnostic::error("wrong-type", place, "x"));
                     settled.settle(place);

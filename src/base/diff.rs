@@ -14,7 +14,8 @@ const SHOWN: usize = 400;
 pub fn diff(before: &str, after: &str) -> String {
     // keep the line ends, so that a missing final newline counts as a change
     let [old, new] = [before, after].map(|text| text.split_inclusive('\n').collect::<Vec<_>>());
-    let (mut out, mut left) = (String::new(), SHOWN);
+    let mut out = String::new();
+    let mut left = SHOWN;
     let hunks = group_diff_ops(capture_diff_slices(Algorithm::Myers, &old, &new), AROUND);
     for (n, hunk) in hunks.iter().enumerate() {
         for (at, change) in hunk.iter().flat_map(|op| op.iter_changes(&old, &new)).enumerate() {

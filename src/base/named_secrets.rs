@@ -69,7 +69,9 @@ pub fn has_secret(content: &[u8]) -> bool {
 
 /// The places of the values, in order.
 pub(super) fn find(text: &[u8], form: TextForm) -> Vec<Range<usize>> {
-    let (mut all, mut start, mut open) = (Vec::new(), 0, None);
+    let mut all = Vec::new();
+    let mut start = 0;
+    let mut open = None;
     for whole in text.split(|byte| *byte == b'\n') {
         let line = whole.trim_ascii_end();
         let rest = open.and_then(|open: OpenSecret| open.rest_in(line));
@@ -157,7 +159,8 @@ fn pgpass_password(line: &[u8]) -> Option<usize> {
 
 /// The place of a secret behind a word in XML, PHP or SQL: `<password>…<`, `define('PASSWORD', '…')`, `PASSWORD '…'`.
 fn value_in_code(line: &[u8], word: Range<usize>) -> Option<Range<usize>> {
-    let (before, behind) = (&line[..word.start], &line[word.end..]);
+    let before = &line[..word.start];
+    let behind = &line[word.end..];
     let name = || std::str::from_utf8(&line[word.clone()]).unwrap_or_default();
     let (rest, value) = match behind {
         [b'>', rest @ ..] if before.ends_with(b"<") && is_secret_setting(name()) => {

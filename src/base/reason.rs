@@ -288,7 +288,8 @@ mod tests {
 
     #[test]
     fn redacts_every_text() {
-        let (redactor, secret) = (Redactor::default(), || "hunter22".to_owned());
+        let redactor = Redactor::default();
+        let secret = || "hunter22".to_owned();
         redactor.learn(&secret().into());
         let reason =
             Reason { expected: Some(secret()), found: Some(secret()), ..Reason::new(ReasonCode::Locked, secret()) };

@@ -58,7 +58,8 @@ impl OneTimeKey {
     }
 
     pub fn seal(self, secret: &str, to: &str) -> Result<SealedSecret, SealError> {
-        let (from, mut bytes) = (self.address.clone(), secret.as_bytes().to_vec());
+        let from = self.address.clone();
+        let mut bytes = secret.as_bytes().to_vec();
         bytes.resize((bytes.len() + 1).next_multiple_of(BLOCK), PADDING);
         self.agree(to, [&from, to])?.seal_in_place_append_tag(nonce(), Aad::empty(), &mut bytes)?;
         Ok(SealedSecret { to: to.to_owned(), from, text: STANDARD.encode(bytes) })

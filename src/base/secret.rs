@@ -329,7 +329,8 @@ fn mask_named(value: &mut Json) {
 }
 
 fn masked(bytes: &[u8], ranges: Vec<Range<usize>>) -> Vec<u8> {
-    let (mut out, mut from) = (Vec::with_capacity(bytes.len()), 0);
+    let mut out = Vec::with_capacity(bytes.len());
+    let mut from = 0;
     for range in ranges {
         out.extend_from_slice(&bytes[from..range.start]);
         out.extend_from_slice(MASK.as_bytes());
@@ -401,7 +402,8 @@ mod tests {
     fn a_secret_is_masked_in_texts_and_in_bytes() {
         let redactor = knows("it's a \"pass\" word");
         for text in ["it's a \"pass\" word", "it%27s%20a%20%22pass%22%20word", "aXQncyBhICJwYXNzIiB3b3Jk"] {
-            let (text, masked) = (format!("<{text}> {text}"), format!("<{MASK}> {MASK}"));
+            let text = format!("<{text}> {text}");
+            let masked = format!("<{MASK}> {MASK}");
             assert_eq!(redactor.redact(text.as_str()).as_str(), masked);
             assert_eq!(redactor.redact_bytes(text.as_bytes()), masked.as_bytes());
         }

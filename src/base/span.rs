@@ -82,7 +82,8 @@ impl Sources {
     /// Adds a text and gives it its id. One that was read before, as a drill's runbook, keeps its id, so that what is
     /// wrong with it is wrong once.
     pub fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> SourceId {
-        let (name, text) = (name.into(), text.into());
+        let name = name.into();
+        let text = text.into();
         let same = |source: &SourceText| source.name == name && source.text == text;
         let place = self.0.iter().position(same).unwrap_or(self.0.len());
         if place == self.0.len() {

@@ -139,7 +139,8 @@ struct Read {
 impl Read {
     fn of(text: &[u8], spelling: Spelling) -> Self {
         let mut read = Self::default();
-        let (mut at, mut is_new_line) = (0, false);
+        let mut at = 0;
+        let mut is_new_line = false;
         while at < text.len() {
             let (length, meant) =
                 spelling.escape(&text[at..]).map_or((1, None), |(length, meant)| (length, Some(meant)));

@@ -62,7 +62,8 @@ pub fn early_round<'a>(
     server: Option<&'a ServerLinks>,
 ) -> CheckRound<'a> {
     let checks = checked.iter().filter_map(|one| Some(check(one, Ok(one.state.as_ref().ok()?)))).collect();
-    let (inventory, at) = (inventory.to_vec(), SystemClock::default().now());
+    let inventory = inventory.to_vec();
+    let at = SystemClock::default().now();
     CheckRound { inventory, checks, left_out: HashSet::new(), at, server, is_busy: false }
 }
 

@@ -31,7 +31,8 @@ impl Aliases {
         let Ok(config) = SshConfig::read(&file, home.as_deref()) else {
             return Self { all: Vec::new(), unknown: Some(format!("refloat cannot read {}", file.display())) };
         };
-        let (mut asked, mut lookups) = (Vec::new(), 0..LOOKUPS);
+        let mut asked = Vec::new();
+        let mut lookups = 0..LOOKUPS;
         for (alias, route) in
             config.neighbours(&host.address).into_iter().filter(|neighbour| inventory::is_name(neighbour.0))
         {

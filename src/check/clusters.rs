@@ -167,7 +167,8 @@ pub fn merge_twins(servers: &mut Vec<FoundServer>) -> Vec<String> {
 /// Removes each cluster that serves another one, such as the Vault of a transit seal, and returns its hosts.
 pub fn remove_used(servers: &mut Vec<FoundServer>) -> Vec<String> {
     let uses = |user: &FoundServer, at: usize| {
-        let (other, own) = (&servers[at], named(user, servers));
+        let other = &servers[at];
+        let own = named(user, servers);
         let is_meant = |address: &String| other.is_at(address) || HostPort::parse(address).host == other.host;
         user.host != other.host && !own.contains(&at) && user.uses.iter().any(is_meant)
     };
@@ -198,8 +199,10 @@ fn named(server: &FoundServer, servers: &[FoundServer]) -> Vec<usize> {
 }
 
 fn cluster(own: &[&FoundServer], servers: &[FoundServer]) -> FoundCluster {
-    let (members, hints) = (own.iter().flat_map(|server| &server.members), own.iter().flat_map(|server| &server.hints));
-    let (missing, mut hinted) = (absent(members.clone(), servers), absent(hints, servers));
+    let members = own.iter().flat_map(|server| &server.members);
+    let hints = own.iter().flat_map(|server| &server.hints);
+    let missing = absent(members.clone(), servers);
+    let mut hinted = absent(hints, servers);
     let is_complete = own.iter().any(|server| !server.partial);
     let expected = own.iter().map(|server| server.expected).max().unwrap_or(0);
     let is_short = !is_complete || own.len() + missing.len() < expected;
@@ -222,7 +225,8 @@ pub fn clusters(servers: &[FoundServer]) -> Vec<FoundCluster> {
     let missing: Vec<_> = servers.iter().map(|server| absent(server.members.iter(), servers)).collect();
     let mut labels: Vec<usize> = (0..servers.len()).collect();
     let mut join = |one: usize, other: usize| {
-        let (from, to) = (labels[one].max(labels[other]), labels[one].min(labels[other]));
+        let from = labels[one].max(labels[other]);
+        let to = labels[one].min(labels[other]);
         labels.iter_mut().filter(|label| **label == from).for_each(|label| *label = to);
     };
     let named: Vec<Vec<usize>> = servers.iter().map(|one| named(one, servers)).collect();

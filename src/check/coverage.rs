@@ -40,8 +40,8 @@ impl CheckCoverage {
         let params: Vec<&String> = params.iter().map(|(name, _)| name).collect();
         let key = Digest::of(format!("{:?}", (folder, named, inventory, params))).to_string();
         let stored = journal.get(KIND, &key).await?.and_then(|json| serde_json::from_value(json).ok());
-        let (mut runbooks, forgotten): (BTreeMap<String, Last>, _) =
-            (stored.unwrap_or_default(), readiness::forgotten(journal).await?);
+        let mut runbooks: BTreeMap<String, Last> = stored.unwrap_or_default();
+        let forgotten = readiness::forgotten(journal).await?;
         runbooks.retain(|name, last| forgotten.get(name).is_none_or(|at| last.at > *at));
         Ok(Self { key, runbooks })
     }

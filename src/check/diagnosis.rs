@@ -92,7 +92,9 @@ pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Chos
     if let Some((name, _)) = params.iter().find(|(name, _)| !surveys.iter().any(|survey| survey.has_param(name))) {
         return (Err(NoSurvey::WithParam(name.clone())), warnings);
     }
-    let (mut applying, mut searching, mut unmet) = (Vec::new(), Vec::new(), Vec::new());
+    let mut applying = Vec::new();
+    let mut searching = Vec::new();
+    let mut unmet = Vec::new();
     for survey in surveys {
         let can_search = survey.finder().is_some();
         // without an area, `-p servers` does not say which system runs there
@@ -208,7 +210,9 @@ impl Diagnoser<'_> {
         plans: &[Result<SourcedPlan, Diagnostic>],
         read: &[SurveyResult],
     ) -> Diagnosis {
-        let (mut findings, mut proposals, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
+        let mut findings = Vec::new();
+        let mut proposals = Vec::new();
+        let mut misfits = Vec::new();
         for (index, (survey, surveyed)) in surveys.iter().zip(read).enumerate() {
             let mut found = survey.findings(&surveyed.outputs, failure(surveyed).as_deref());
             found.risks = super::risks::read(survey, &found, &surveyed.outputs, &self.inventory);
@@ -223,7 +227,8 @@ impl Diagnoser<'_> {
         proposals.sort_by_key(|(recovery, position, _)| {
             (recovery.book.diagnose[*position].rank, recovery.book.name.value.clone(), *position)
         });
-        let (mut fits, mut warnings) = (Vec::new(), Vec::new());
+        let mut fits = Vec::new();
+        let mut warnings = Vec::new();
         let mut needs_input: Vec<(usize, Rc<RecoveryRunbook>, FittingProposal)> = Vec::new();
         let mut secrets: Vec<_> = read.iter().map(|surveyed| Survey::needs(&surveyed.outputs)).collect();
         for (recovery, position, survey) in proposals {
@@ -238,7 +243,8 @@ impl Diagnoser<'_> {
                 }
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {
                     Ok(made) => {
-                        let (survey_name, recovery) = (surveys[survey].name.clone(), Rc::clone(recovery));
+                        let survey_name = surveys[survey].name.clone();
+                        let recovery = Rc::clone(recovery);
                         fits.push(FittingRecovery { survey, survey_name, recovery, proposed, made });
                     }
                     Err(error) => {
@@ -276,7 +282,8 @@ impl Diagnoser<'_> {
 
     /// Plans a runbook with those params that it has, or returns its first error.
     pub(super) fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<SourcedPlan, Diagnostic> {
-        let (inputs, diags) = (PlanInputs { params, shared: true, ..self.scope.inputs(file) }, Diagnostics::new());
+        let inputs = PlanInputs { params, shared: true, ..self.scope.inputs(file) };
+        let diags = Diagnostics::new();
         let made = project::plan_for(Some(self.inventory.clone()), inputs, &mut self.sources, &diags);
         match diags.into_sorted().into_iter().find(|finding| finding.severity == Severity::Error) {
             Some(error) => Err(error),
@@ -315,7 +322,9 @@ fn recommendation(
     for name in &proposed.lacks {
         command = command.with(&["-p", &format!("{name}={}", name.to_uppercase())]);
     }
-    let (does, loses, loses_hosts) = (proposed.does.clone(), proposed.loses.clone(), proposed.loses_hosts.clone());
+    let does = proposed.does.clone();
+    let loses = proposed.loses.clone();
+    let loses_hosts = proposed.loses_hosts.clone();
     Recommendation { survey: survey.to_owned(), runbook, params, does, loses, loses_hosts, command, failed: None }
 }
 

@@ -65,7 +65,8 @@ impl NotifyHook<'_> {
         match self {
             Self::Url(url) => post_signed(url, body, &controller::var(Self::SECRET).unwrap_or_default()).await,
             Self::Command(command) => {
-                let (command, text) = (command.to_owned(), since_last::text(&change));
+                let command = command.to_owned();
+                let text = since_last::text(&change);
                 tokio::task::spawn_blocking(move || run(&command, &body, &text))
                     .await
                     .map_err(|panic| panic.to_string())?
@@ -80,7 +81,9 @@ fn run(command: &str, body: &str, text: &str) -> Result<(), DeliveryFailure> {
     // a process group of its own, so that a timeout kills all of it
     let child = shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::null()).process_group(0).spawn();
     let mut child = child.map_err(|error| format!("sh: {error}"))?;
-    let (pid, input, body) = (Pid::from_child(&child), child.stdin.take(), body.to_owned());
+    let pid = Pid::from_child(&child);
+    let input = child.stdin.take();
+    let body = body.to_owned();
     // a command that does not read its input must not block
     std::thread::spawn(move || input.map(|mut input| input.write_all(body.as_bytes())));
     let (sender, ended) = mpsc::channel();

@@ -181,7 +181,8 @@ impl Diagnoser<'_> {
         start: SearchStart<'_>,
         cancel: &CancelSignal,
     ) -> Result<SearchResult, SearchError> {
-        let (mut plans, mut searched) = (Vec::new(), Vec::new());
+        let mut plans = Vec::new();
+        let mut searched = Vec::new();
         for survey in surveys {
             let (_, param) = survey.servers().unwrap_or_default();
             let among = self.scope.params.iter().find(|(name, _)| name == param).map_or("all", |(_, hosts)| hosts);
@@ -199,7 +200,9 @@ impl Diagnoser<'_> {
         } else {
             read(&plans, &(Arc::new(HastyTransport::new(Arc::clone(&transport))) as Arc<dyn Transport>), cancel).await
         };
-        let (mut found, mut chosen, mut absent) = (SearchResult::default(), Vec::new(), Vec::new());
+        let mut found = SearchResult::default();
+        let mut chosen = Vec::new();
+        let mut absent = Vec::new();
         let added = if let SearchStart::List { added } = start { added } else { &[] };
         let all: Vec<_> =
             read.iter().map(|surveyed| serde_json::from_value::<Outputs>(surveyed.outputs.to_json())).collect();
@@ -229,7 +232,8 @@ impl Diagnoser<'_> {
                 let like = cluster.hosts.iter().chain(&clients).next();
                 absent.extend(self.absent(survey, &cluster, like, &*transport).await);
                 let FoundCluster { hosts, expected, known_as, is_complete, .. } = cluster;
-                let (missing, is_hinted) = (Vec::new(), false);
+                let missing = Vec::new();
+                let is_hinted = false;
                 let own = servers.iter().filter(|server| hosts.contains(&server.host));
                 let services = own.filter_map(|server| Some((server.host.clone(), server.service.clone()?))).collect();
                 chosen.push((
@@ -268,7 +272,8 @@ impl Diagnoser<'_> {
         transport: &dyn Transport,
     ) -> Vec<Absent> {
         let members: Vec<&FoundMember> = cluster.missing.iter().chain(&cluster.hinted).collect();
-        let (like, mut aliases) = (like.and_then(|name| self.inventory.host(name)), Aliases::default());
+        let like = like.and_then(|name| self.inventory.host(name));
+        let mut aliases = Aliases::default();
         if !members.is_empty()
             && let Some(host) = like.map(|host| exec::address(&host.name, Some(host)))
         {
@@ -292,7 +297,8 @@ impl Diagnoser<'_> {
         }))
         .await;
         for lacking in own {
-            let (machine, names) = (lacking.machine(absent), lacking.member.names());
+            let machine = lacking.machine(absent);
+            let names = lacking.member.names();
             let by_name = others.iter().find(|(host, _)| host == machine);
             match by_name.or_else(|| others.iter().find(|(_, known)| names.iter().any(|name| known.contains(name)))) {
                 // a join list may also name a load balancer or a client

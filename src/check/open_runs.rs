@@ -32,7 +32,8 @@ fn merge<'a>(hosts: impl Iterator<Item = (&'a str, LockListing)>) -> Vec<OpenRun
             open.age_seconds = open.age_seconds.max(holder.since.map(|since| since.as_secs()));
         }
         for kept in locks.records.iter().filter(|kept| UnfinishedRun::parse(kept).is_open()) {
-            let (heir, record) = (heir(kept, &locks), UnfinishedRun::parse(kept));
+            let heir = heir(kept, &locks);
+            let record = UnfinishedRun::parse(kept);
             let open = on(&mut all, heir, host);
             add_leftovers(open, &record, host);
             if heir == kept.run && open.runbook.is_none() && !record.runbook.is_empty() {
@@ -76,7 +77,9 @@ fn add_leftovers(open: &mut OpenRun, record: &UnfinishedRun, host: &str) {
         add(&mut open.set_aside, format!("{host}:{path}"));
     }
     for pause in &record.paused {
-        let (hook, host, lift) = (pause.hook.clone(), pause.host(host).to_owned(), pause.lift.clone());
+        let hook = pause.hook.clone();
+        let host = pause.host(host).to_owned();
+        let lift = pause.lift.clone();
         add(&mut open.paused, PauseView { hook, host, lift });
     }
 }

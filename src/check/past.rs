@@ -38,8 +38,10 @@ impl DiagnosisHistory {
                 Err(JournalError::NoJournal { .. }) => return Ok(empty),
                 journal => journal?,
             };
-            let (owing, diagnoses) = (journal.owing(usize::MAX).await?, journal.diagnoses().await?);
-            let (recent, mut given_up) = (recent(&journal).await?, Vec::new());
+            let owing = journal.owing(usize::MAX).await?;
+            let diagnoses = journal.diagnoses().await?;
+            let recent = recent(&journal).await?;
+            let mut given_up = Vec::new();
             for run in recent.iter().filter(|run| run.has_stopped() && run.has_failed() && !run.is_cut_off()) {
                 given_up.extend(
                     journal

@@ -52,7 +52,8 @@ impl<'a> PlanningScope<'a> {
     /// The inputs of a run, with the variables and secrets of this machine.
     pub fn inputs(self, runbook: &'a Path) -> PlanInputs<'a> {
         let Self { inventory, params, limit, read } = self;
-        let (env, secrets) = (&controller::var, &secrets::read);
+        let env = &controller::var;
+        let secrets = &secrets::read;
         PlanInputs { runbook, inventory, params, limit, shared: false, dry: false, read, env, secrets }
     }
 }
@@ -67,7 +68,8 @@ pub struct PlanAttempt {
 impl PlanAttempt {
     /// Makes a plan. `params` has the places of `inputs.params`.
     pub fn new(inputs: PlanInputs<'_>, params: &GivenParams) -> Self {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let made = project::plan(inputs, &mut sources, &diags);
         if let Some(made) = &made {
             params.check_shapes(&made.plan.runbook, &mut sources, &diags);
@@ -124,7 +126,8 @@ impl PlannedRunbook {
 
 /// Whether a settings file names the default inventory or a library.
 fn names_files(file: &Path) -> bool {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let config =
         project::read(file, &mut sources, &diags).and_then(|source| ProjectConfig::parse(source, &mut sources, &diags));
     config.is_some_and(|config| !config.inventory.0.is_empty() || !config.libraries.0.is_empty())

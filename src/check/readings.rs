@@ -26,7 +26,8 @@ impl Diagnoser<'_> {
         links: &Arc<SharedLinks>,
         cancel: &CancelSignal,
     ) -> Result<(), JournalError> {
-        let (at, catalog) = (SystemClock::default().now(), project::catalog_for(|survey| survey.name.value == name));
+        let at = SystemClock::default().now();
+        let catalog = project::catalog_for(|survey| survey.name.value == name);
         let survey = project::surveys(runbooks(files.iter(), catalog)).0.into_iter().rfind(|one| one.name == name);
         let unmet = match &survey {
             Some(survey) => survey.unmet(&self.inventory, &[]).map(|why| format!("it no longer applies: {why}")),
@@ -59,11 +60,13 @@ impl Diagnoser<'_> {
         if cancel.level() > CancelLevel::Go || !self.scope.params.is_empty() {
             return Ok(());
         }
-        let (located, failures) = (self.located(), links.failures());
+        let located = self.located();
+        let failures = links.failures();
         for (index, found) in diagnosis.findings.iter().enumerate() {
             let mut owing = journal.owing(usize::MAX).await?;
             owing.retain(|run| area(&run.state.header().runbook) == area(&found.survey) && self.is_here(run));
-            let (mut duties, mut found) = (duties(&owing, &self.inventory, self.scope.inventory).await, found.clone());
+            let mut duties = duties(&owing, &self.inventory, self.scope.inventory).await;
+            let mut found = found.clone();
             diagnosis.take_done(&mut duties);
             name_open_fences(&mut found, &duties);
             let servers = found.hosts.iter().filter_map(|row| Some(row.values().next()?.as_str()?.to_owned()));
@@ -73,8 +76,8 @@ impl Diagnoser<'_> {
                 duties.iter().any(|duty| duty.server == *name && !refloat_base::hooks::is_pause(&duty.step))
             });
             let fits: Vec<&FittingRecovery> = diagnosis.fits.iter().filter(|fit| fit.survey == index).collect();
-            let (serves, found) =
-                (found.serves, diagnosed(&found, &diagnosis.words[index], &fits, !fits.is_empty(), &located));
+            let serves = found.serves;
+            let found = diagnosed(&found, &diagnosis.words[index], &fits, !fits.is_empty(), &located);
             let found = found.map(|text| Redactor::of_process().redact(text).to_string());
             journal
                 .add_reading(SurveyReading { unreachable, back, serves, ..SurveyReading::new(&located, found, at) })

@@ -29,7 +29,8 @@ enum Malformed {
 
 /// The risks in the outputs of a survey. One that has failed has no outputs, and its state says so.
 pub(super) fn read(survey: &Survey, found: &SurveyFindings, outputs: &Value, inventory: &Inventory) -> Risks {
-    let (mut risks, mut codes) = (Risks::default(), Vec::new());
+    let mut risks = Risks::default();
+    let mut codes = Vec::new();
     let Value::Map(outputs) = outputs else { return risks };
     match outputs.get("risks").unwrap_or(&Value::Null) {
         Value::Null => {}
@@ -84,7 +85,8 @@ fn add(code: &str, entry: &Value, risks: &mut Risks) -> Result<(), Malformed> {
         None | Some(Value::Bool(true) | Value::Unknown(_)) => {}
         Some(_) => return Err(Malformed::Field("when", "true or false")),
     }
-    let (code, hosts) = (code.to_owned(), field("hosts").map(names).unwrap_or_default());
+    let code = code.to_owned();
+    let hosts = field("hosts").map(names).unwrap_or_default();
     let text = |name: &str| field(name).and_then(sentence);
     if let Some(reason) = entry.gap().map(ToString::to_string).or_else(|| text("unchecked")) {
         risks.unchecked.push(UncheckedRisk { code, hosts, reason });
@@ -134,7 +136,8 @@ struct Accepted(IndexMap<String, IndexMap<String, String>>);
 impl Accepted {
     /// An entry with a mistake accepts nothing.
     fn read(var: &str, servers: &[&Host], codes: &[&str], errors: &mut Vec<String>) -> Self {
-        let (mut all, mut mistakes) = (IndexMap::new(), IndexMap::new());
+        let mut all = IndexMap::new();
+        let mut mistakes = IndexMap::new();
         for host in servers {
             let reasons: &mut IndexMap<_, _> = all.entry(host.name.to_string()).or_default();
             let mut wrong = |why: String| {

@@ -56,7 +56,8 @@ fn shifts(roles: &[Role]) -> Vec<usize> {
         });
         all.collect()
     };
-    let (mut seen, mut chosen) = (cast(0), Vec::new());
+    let mut seen = cast(0);
+    let mut chosen = Vec::new();
     loop {
         let news = (1..MOST).rev().map(|shift| (cast(shift).difference(&seen).count(), shift));
         let Some((1.., shift)) = news.max_by_key(|(news, _)| *news) else { return chosen };
@@ -76,7 +77,8 @@ pub(super) fn rehearsals(
     let rehearsal = |shift: usize| {
         let own: Vec<_> = roles.iter().map(|role| (role.param.clone(), role.hosts(shift).join(","))).collect();
         let words: Vec<_> = own.iter().map(|(name, hosts)| format!("{name}={hosts}")).collect();
-        let (params, diags) = ([inputs.params, &own].concat(), Diagnostics::new());
+        let params = [inputs.params, &own].concat();
+        let diags = Diagnostics::new();
         let made =
             project::plan_for(Some(plan.inventory.clone()), PlanInputs { params: &params, ..inputs }, sources, &diags);
         let error = diags.into_sorted().into_iter().find(|finding| finding.severity == Severity::Error);

@@ -61,7 +61,8 @@ impl<'a> RunbookSelector<'a> {
 
     fn inventory(&self) -> Option<&Inventory> {
         let read = || {
-            let (PlanningScope { inventory, read, .. }, diags) = (self.scope, Diagnostics::new());
+            let PlanningScope { inventory, read, .. } = self.scope;
+            let diags = Diagnostics::new();
             let found = project::inventory(inventory, read, &mut Sources::default(), &diags);
             if diags.has_errors() { None } else { found }
         };
@@ -126,7 +127,9 @@ impl<'a> RunbookSelector<'a> {
         table: &mut CheckTable,
     ) -> (Vec<(PathBuf, PlanAttempt)>, Vec<Runbook>) {
         table.take_revisions(&files);
-        let (mut attempts, mut left_out, is_asked_for) = (Vec::new(), Vec::new(), self.is_asked_for());
+        let mut attempts = Vec::new();
+        let mut left_out = Vec::new();
+        let is_asked_for = self.is_asked_for();
         for file in files {
             let book = (!found.is_empty()).then(|| CatalogEntry::read(project::find(&file, ".yaml")).book).flatten();
             let own = book.map(|book| found.params(&book)).unwrap_or_default();

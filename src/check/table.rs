@@ -132,7 +132,8 @@ impl CheckTable {
     /// Compares the runbooks of this call with those of the last one, and updates `coverage`. Those that are missing become
     /// invalid, and are added to `plans`.
     pub fn no_longer_checked(&mut self, coverage: &mut CheckCoverage, plans: &mut RunbookPlans) -> DroppedRunbooks {
-        let (mut dropped, at) = (DroppedRunbooks::default(), SystemClock::default().now().into());
+        let mut dropped = DroppedRunbooks::default();
+        let at = SystemClock::default().now().into();
         let today = |(file, planned): &(PathBuf, Result<PlannedRunbook, Exit>)| {
             let name = planned
                 .as_ref()

@@ -139,7 +139,8 @@ impl UngroupedRunbooks {
         for system in systems {
             let survey = &self.surveys[system.survey];
             if !system.missing.is_empty() {
-                let (name, missing) = (area(&survey.name), system.missing.join(", "));
+                let name = area(&survey.name);
+                let missing = system.missing.join(", ");
                 warnings.push(format!(
                     "the inventory lacks these servers of {name}: {missing}; add them, also if they are down"
                 ));

@@ -42,7 +42,8 @@ pub fn output(words: &[String]) -> Result<Vec<u8>, ProgramError> {
 pub fn run(command: &mut std::process::Command, timeout: Duration) -> Result<FinishedProgram, ProgramError> {
     let program = command.get_program().display().to_string();
     let child = command.spawn().map_err(|error| ProgramError::Io(program.clone(), error))?;
-    let (pid, name) = (Pid::from_child(&child), program.clone());
+    let pid = Pid::from_child(&child);
+    let name = program.clone();
     let (sender, ended) = mpsc::channel();
     std::thread::spawn(move || sender.send(wait(child, name)));
     let Ok(finished) = ended.recv_timeout(timeout) else {
@@ -56,13 +57,15 @@ fn wait(mut child: Child, program: String) -> io::Result<FinishedProgram> {
     let stderr = child.stderr.take();
     let stderr = std::thread::spawn(move || read(stderr));
     let stdout = read(child.stdout.take()).inspect_err(|_| drop(child.kill()));
-    let (status, stdout) = (child.wait()?, stdout?);
+    let status = child.wait()?;
+    let stdout = stdout?;
     let stderr = stderr.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
     Ok(FinishedProgram { program, status, stdout, stderr: String::from_utf8_lossy(&stderr).into_owned() })
 }
 
 fn read(stream: Option<impl Read>) -> io::Result<Vec<u8>> {
-    let (mut bytes, limit) = (Vec::new(), MAX_MIB << 20);
+    let mut bytes = Vec::new();
+    let limit = MAX_MIB << 20;
     if let Some(stream) = stream
         && stream.take(limit + 1).read_to_end(&mut bytes)? as u64 > limit
     {

@@ -55,7 +55,8 @@ fn root_here() -> Option<u32> {
 
 impl Owners {
     fn check_all(&self, files: &[PathBuf]) -> Result<(), DistrustReason> {
-        let (mut nearest, mut folders) = (BTreeSet::new(), BTreeSet::new());
+        let mut nearest = BTreeSet::new();
+        let mut folders = BTreeSet::new();
         for file in files {
             // a missing file is harmless
             let Ok(meta) = std::fs::metadata(file) else { continue };
@@ -78,7 +79,8 @@ impl Owners {
     }
 
     fn check(&self, path: &Path, meta: &Metadata, open: u32) -> Result<(), DistrustReason> {
-        let (path, consequence) = (path.to_owned(), self.consequence);
+        let path = path.to_owned();
+        let consequence = self.consequence;
         if ![self.uid, self.root, 0].contains(&meta.uid()) {
             return Err(DistrustReason::Owner { path, uid: meta.uid(), consequence });
         }

@@ -89,7 +89,8 @@ impl ConsulCatalog {
         servers.sort_by(|a, b| a.name.cmp(&b.name));
         let mut hosts = Map::new();
         for Node { name, address } in servers {
-            let (host, mut entry) = (host_name(&name), json!({ "address": address }));
+            let host = host_name(&name);
+            let mut entry = json!({ "address": address });
             if host != name {
                 entry["vars"] = json!({ "node_name": name.replace("{{", "\\{{") });
             }

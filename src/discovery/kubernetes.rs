@@ -57,7 +57,8 @@ impl PodQuery {
     /// Asks kubectl. Returns refloat's YAML.
     pub fn list(&self, timeout: Duration, tell: NoticePrinter) -> Result<String> {
         let cluster = self.cluster(timeout)?;
-        let (namespace, selector) = (cluster.namespace.as_str(), self.selector.as_str());
+        let namespace = cluster.namespace.as_str();
+        let selector = self.selector.as_str();
         let get = |kind: &str, scope: &[&str]| {
             let list = kubectl(&cluster.options, &[&["get", kind, "-l", selector], scope].concat(), timeout)?;
             Result::Ok(list["items"].as_array().cloned().unwrap_or_default())
@@ -136,7 +137,8 @@ impl PodQuery {
             Err(_) if named.is_empty() && controller::var("KUBERNETES_SERVICE_HOST").is_some() => Json::Null,
             Err(why) => return Err(SourceError::NoContext(Box::new(why))),
         };
-        let (context, cluster) = (&config["contexts"][0], &config["clusters"][0]["cluster"]);
+        let context = &config["contexts"][0];
+        let cluster = &config["clusters"][0]["cluster"];
         let namespace = self.namespace.as_deref().or(context["context"]["namespace"].as_str()).unwrap_or("default");
         let options = [
             option("--context", context["name"].as_str()),
@@ -181,7 +183,8 @@ impl PodQuery {
     }
 
     fn inventory(&self, cluster: &Cluster, hosts: &Map<String, Json>, scale: Option<&str>) -> Json {
-        let (program, namespace) = (vec!["kubectl".to_owned()], option("-n", Some(&cluster.namespace)));
+        let program = vec!["kubectl".to_owned()];
+        let namespace = option("-n", Some(&cluster.namespace));
         let command = [
             program,
             cluster.options.clone(),

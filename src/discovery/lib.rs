@@ -179,7 +179,8 @@ impl Dynamic {
             }
             (Err(why), None) => {
                 if built_in::is_below(&self.file) {
-                    let (shown, text) = (&self.shown, text::read(&self.file)?);
+                    let shown = &self.shown;
+                    let text = text::read(&self.file)?;
                     tell(&format!(
                         "{shown} is built in. For another place, write -i {shown},namespace=NAME,context=NAME. For other \
                          settings, save this as a file and name it with -i:\n\n{text}"
@@ -226,7 +227,8 @@ mod tests {
     #[test]
     fn a_program_runs_once_and_holds_up_only_those_who_want_its_output() {
         let outputs = Outputs(Mutex::default());
-        let (slow, fast) = (Path::new("/slow"), Path::new("/fast"));
+        let slow = Path::new("/slow");
+        let fast = Path::new("/fast");
         let (started, has_started) = mpsc::channel();
         let (end, ends) = mpsc::channel::<()>();
         std::thread::scope(|threads| {

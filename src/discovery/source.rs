@@ -99,7 +99,8 @@ fn top_level(text: &str, key: &str) -> Option<String> {
 
 /// The settings of a built-in source, or its mistakes with their lines.
 pub(super) fn settings<T: DeserializeOwned>(text: &str) -> Result<T> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let tree = text::parse(sources.add("", text), text, &diags);
     let settings = tree.and_then(|tree| text::decode(&text::split(&tree, &["source"]).1, &diags));
     let settings = if diags.has_errors() { None } else { settings };

@@ -94,7 +94,8 @@ pub struct BlockedStep {
 impl BlockedStep {
     /// A reason without a code cannot be compared, so an upgrade changes nothing.
     fn is_the_same(&self, other: &Self) -> bool {
-        let (own, theirs) = (&self.reason, &other.reason);
+        let own = &self.reason;
+        let theirs = &other.reason;
         let same_cause = (own.code, &own.subject) == (theirs.code, &theirs.subject);
         (&self.step, &self.host) == (&other.step, &other.host) && (same_cause || own.code.and(theirs.code).is_none())
     }
@@ -112,12 +113,14 @@ impl RunState {
             });
             all.collect()
         };
-        let (then, now) = (before.map(places).unwrap_or_default(), places(self));
+        let then = before.map(places).unwrap_or_default();
+        let now = places(self);
         let other = |these: &[BlockedStep], those: &[BlockedStep]| {
             let same = |one: &BlockedStep| those.iter().any(|other| other.is_the_same(one));
             these.iter().filter(|one| !same(one)).cloned().collect()
         };
-        let (blocked, recovered) = (other(&now, &then), other(&then, &now));
+        let blocked = other(&now, &then);
+        let recovered = other(&then, &now);
         let was = before.map_or_else(|| self.symptom().map(|_| Symptom::Absent), Self::symptom);
         let symptom = (was != self.symptom()).then(|| (was, self.symptom()));
         let had = before.map(Self::symptom_hosts).unwrap_or_default();
@@ -214,7 +217,8 @@ impl RunState {
 
     /// Everything that would stop a run, each host and reason once.
     pub fn obstacles(&self) -> Vec<Obstacle<'_>> {
-        let (mut all, mut known) = (Vec::new(), HashSet::new());
+        let mut all = Vec::new();
+        let mut known = HashSet::new();
         for foreseen in &self.forecasts {
             let Forecast::Blocked { reason } = &foreseen.forecast else { continue };
             let host = foreseen.unit.about.as_deref();

@@ -131,7 +131,8 @@ impl RunState {
 
     /// The open duties that count now. The others count again once a resume changes a host.
     pub fn owed_duties(&self) -> impl Iterator<Item = &Duty> {
-        let (may_owe, owes_work) = (self.may_owe(), self.owes_work());
+        let may_owe = self.may_owe();
+        let owes_work = self.owes_work();
         self.open_duties().filter(move |duty| owes_work || may_owe && refloat_base::hooks::is_hook(&duty.step))
     }
 

@@ -302,8 +302,10 @@ impl RunState {
                 if !(matches!(forecast, Forecast::Blocked { .. }) && is_planned()) {
                     self.open_step_of(&unit.step, unit.phase)?;
                 }
-                let (unit, forecast) = (unit.clone(), forecast.clone());
-                let (perhaps, sends) = (perhaps.clone(), sends.clone());
+                let unit = unit.clone();
+                let forecast = forecast.clone();
+                let perhaps = perhaps.clone();
+                let sends = sends.clone();
                 self.forecasts.push(ForeseenUnit { unit, forecast, perhaps, sends });
             }
             EventKind::GuardJudged { step, silent, guard, host, verdict, seen, values, .. } => {
@@ -327,9 +329,14 @@ impl RunState {
                 }
             }
             EventKind::Asked { step, message, expects, choices, several, question_key, sensitive, markdown, brief } => {
-                let (step, key, message, expects) =
-                    (step.clone(), question_key.clone(), message.clone(), expects.clone());
-                let (choices, several, sensitive, markdown) = (choices.clone(), *several, *sensitive, markdown.clone());
+                let step = step.clone();
+                let key = question_key.clone();
+                let message = message.clone();
+                let expects = expects.clone();
+                let choices = choices.clone();
+                let several = *several;
+                let sensitive = *sensitive;
+                let markdown = markdown.clone();
                 self.ask(RecordedQuestion {
                     step,
                     key,
@@ -410,7 +417,8 @@ impl RunState {
             }
             EventKind::HostLeft { step, host, reason, pass } => {
                 self.known(step)?;
-                let (step, host) = (step.clone(), host.clone());
+                let step = step.clone();
+                let host = host.clone();
                 self.left.push(LeftHost { step, host, reason: reason.clone(), pass: pass.clone() });
             }
             EventKind::StepClosed { step, phase, outcome, reads: _ } => self.close_step(at, step, *phase, outcome)?,
@@ -418,7 +426,9 @@ impl RunState {
             EventKind::DutyClosed { step, host, by, reason, done, replaced_by } => {
                 let duty = self.owed.remove(&(step.clone(), host.clone())).map(|place| &mut self.duties[place]);
                 let duty = duty.ok_or_else(|| IllegalEvent::NoDuty { step: step.clone(), host: host.clone() })?;
-                let (by, reason, replaced_by) = (by.clone(), reason.clone(), replaced_by.clone());
+                let by = by.clone();
+                let reason = reason.clone();
+                let replaced_by = replaced_by.clone();
                 duty.end = Some(DutyEnd { done: *done, by, reason, replaced_by });
                 if *done && !is_hook(step) {
                     self.needs_proof();
@@ -442,7 +452,8 @@ impl RunState {
     /// Opens a duty. One that was replaced is the same duty again.
     fn open_duty(&mut self, at: Timestamp, step: &str, host: &str, reason: &Redacted) -> Result<(), IllegalEvent> {
         self.known(step)?;
-        let (step, host) = (step.to_owned(), host.to_owned());
+        let step = step.to_owned();
+        let host = host.to_owned();
         if self.owed.contains_key(&(step.clone(), host.clone())) {
             return Err(IllegalEvent::DutyOpen { step, host });
         }
@@ -601,7 +612,8 @@ impl RunState {
             before.map_or_else(Default::default, |end| (end.outputs, end.unknown, end.millis));
         // marking a unit as failed asserts that it had no effect
         let untouched = matches!(outcome, Outcome::Failed { .. });
-        let (outcome, marked_by) = (outcome.clone(), Some(by.to_owned()));
+        let outcome = outcome.clone();
+        let marked_by = Some(by.to_owned());
         unit.end = Some(UnitEnd {
             outcome,
             outputs,

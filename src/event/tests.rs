@@ -213,7 +213,8 @@ fn refusal(mut kinds: Vec<EventKind>) -> IllegalEvent {
 
 #[test]
 fn a_whole_run_folds() {
-    let (a, b) = (unit("stop", "a", 1), unit("stop", "b", 1));
+    let a = unit("stop", "a", 1);
+    let b = unit("stop", "b", 1);
     let again = unit("stop", "b", 2);
     let state = fold(vec![
         opened(RunMode::Run),
@@ -392,7 +393,8 @@ const HOSTS: [&str; 3] = ["a", "b", "c"];
 
 impl Oracle {
     fn next(&mut self, choice: u8, which: usize) -> (EventKind, bool) {
-        let (step, host) = (STEPS[which % 3], HOSTS[which / 3 % 3]);
+        let step = STEPS[which % 3];
+        let host = HOSTS[which / 3 % 3];
         let unit = unit(step, host, 1);
         let open = !self.closed && self.open_steps.contains(step);
         match choice % 7 {
@@ -483,7 +485,8 @@ fn any_json() -> impl Strategy<Value = RedactedJson> {
 
 /// A reason with every field.
 fn detailed(text: Redacted) -> Reason {
-    let (some, unreachable) = (Some(text.clone()), vec!["a".to_owned()]);
+    let some = Some(text.clone());
+    let unreachable = vec!["a".to_owned()];
     Reason {
         brief: some.clone(),
         text,

@@ -21,7 +21,8 @@ impl Run {
     pub(super) fn preflight(&self) -> Preflight<'_> {
         let Self { plan, log, hosts, cancel, skips, .. } = self;
         let WalkProgress { loops, looked_at, bare, .. } = &self.progress;
-        let (clock, memory) = (&*self.clock, self.memory.as_ref());
+        let clock = &*self.clock;
+        let memory = self.memory.as_ref();
         Preflight { plan, log, hosts, clock, cancel, memory, skips, loops, looked_at, bare, guards: self.guards() }
     }
 
@@ -32,7 +33,8 @@ impl Run {
 
     pub(super) fn units(&self) -> Units<'_> {
         let Self { plan, log, hosts, cancel, .. } = self;
-        let (clock, memory) = (&*self.clock, self.memory.as_ref());
+        let clock = &*self.clock;
+        let memory = self.memory.as_ref();
         Units { plan, log, hosts, clock, cancel, memory, locks: self.locks() }
     }
 
@@ -43,21 +45,28 @@ impl Run {
 
     pub(super) fn gates(&self) -> Gates<'_> {
         let Self { log, cancel, .. } = self;
-        let (operator, memory, silent) = (&*self.operator, self.memory.as_ref(), &self.progress.silent);
-        let (guards, preflight, approvals) = (self.guards(), self.preflight(), self.approvals());
+        let operator = &*self.operator;
+        let memory = self.memory.as_ref();
+        let silent = &self.progress.silent;
+        let guards = self.guards();
+        let preflight = self.preflight();
+        let approvals = self.approvals();
         Gates { log, operator, cancel, memory, silent, gaps: &self.progress.gaps, guards, preflight, approvals }
     }
 
     pub(super) fn prompts(&self) -> Prompts<'_> {
         let Self { log, cancel, .. } = self;
-        let (operator, asking, memory) = (&*self.operator, self.asking, self.memory.as_ref());
+        let operator = &*self.operator;
+        let asking = self.asking;
+        let memory = self.memory.as_ref();
         Prompts { log, operator, asking, cancel, memory, silences: &self.hosts.silences, gaps: &self.progress.gaps }
     }
 
     pub(super) fn undoer(&self) -> Undoer<'_> {
         let Self { plan, log, hosts, .. } = self;
         let WalkProgress { loops, no_return, bare, .. } = &self.progress;
-        let (guards, units) = (self.guards(), self.units());
+        let guards = self.guards();
+        let units = self.units();
         Undoer { plan, log, hosts, memory: self.memory.as_ref(), loops, no_return, bare, guards, units }
     }
 }

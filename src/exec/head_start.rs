@@ -69,8 +69,11 @@ impl Run {
         names: &[HostName],
     ) -> Result<(), JournalError> {
         let is_new = self.memory.is_none() && self.log.with_state(|state| state.header().from.is_none());
-        let (plan, transport) = (Arc::clone(&self.plan), Arc::clone(&self.hosts.transport));
-        let (log, cancel, (sender, early)) = (self.log.clone(), self.cancel.clone(), oneshot::channel());
+        let plan = Arc::clone(&self.plan);
+        let transport = Arc::clone(&self.hosts.transport);
+        let log = self.log.clone();
+        let cancel = self.cancel.clone();
+        let (sender, early) = oneshot::channel();
         let connecting = hosts::connect(names, &plan, &*transport, &log, &cancel, is_new.then_some(sender));
         let reading = Box::pin(async {
             let Ok(links) = early.await else { return };
@@ -142,7 +145,8 @@ impl Run {
             let found = self.inspect(at, inspect, step, InspectionArguments::of(at, inspect, host).ok()?).await.ok()?;
             // the run may yet ask for a password, and earlier steps may give it other values
             if !found.lacks_password && self.plan.runbook.steps[0].path == step.path {
-                let (step, outcome) = (step.path.clone(), found.outcome.clone());
+                let step = step.path.clone();
+                let outcome = found.outcome.clone();
                 *self.hosts.inspected.lock() = Some(Inspected { step, outcome, ended: Instant::now() });
             }
             found.outcome

@@ -139,7 +139,8 @@ pub(super) async fn connect(
     cancel: &CancelSignal,
     mut early: Option<oneshot::Sender<Links>>,
 ) -> Result<Links, JournalError> {
-    let (hear, inventory) = (super::recorder::hear(log), &plan.inventory);
+    let hear = super::recorder::hear(log);
+    let inventory = &plan.inventory;
     // a dry run shares its connections with the checks and runs of other runbooks
     let is_dry = log.with_state(|state| state.header().mode == RunMode::Check);
     let only_reads = !is_dry && !may_lock(plan);
@@ -162,8 +163,10 @@ pub(super) async fn connect(
             }
         })
         .collect();
-    let (mut answered, mut records) = (Links::new(), Vec::new());
-    let (began, mut late) = (Instant::now(), None);
+    let mut answered = Links::new();
+    let mut records = Vec::new();
+    let began = Instant::now();
+    let mut late = None;
     loop {
         let next = tokio::select! {
             biased;

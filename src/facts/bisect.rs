@@ -36,7 +36,8 @@ impl<'a, T, D: Fn(&[u8]) -> Option<(usize, T)>> RecordFile<'a, D> {
 
     /// The first record that starts in this range. A block of zeros ends the search, since files are made with those.
     pub async fn first(&mut self, within: Range<u64>) -> Result<Option<Placed<T>>, ReadFailure> {
-        let (mut start, mut bytes) = (within.start.next_multiple_of(WORD as u64), Vec::new());
+        let mut start = within.start.next_multiple_of(WORD as u64);
+        let mut bytes = Vec::new();
         while start < within.end {
             let next = start + bytes.len() as u64;
             let block = self.block(next / BLOCK as u64).await?;

@@ -221,7 +221,9 @@ impl<'a> BoltTransaction<'a> {
     async fn find(&mut self, mut node: Node, key: &[u8]) -> Result<Option<Element>, FormatFault> {
         for _ in 0..MAX_DEPTH {
             // Search the last element that is not above the key.
-            let (mut low, mut high, mut found) = (0, node.count, None);
+            let mut low = 0;
+            let mut high = node.count;
+            let mut found = None;
             while low < high {
                 let middle = low.midpoint(high);
                 let element = self.element(node, middle).await?;
@@ -281,7 +283,8 @@ impl<'a> BoltTransaction<'a> {
 
 impl Node {
     fn new(header: &[u8], at: u64, end: u64) -> Option<Self> {
-        let (kind, count) = (little(header, 8, 2), little(header, 10, 2));
+        let kind = little(header, 8, 2);
+        let count = little(header, 10, 2);
         let sound = (kind == LEAF || (kind == BRANCH && count > 0)) && at + HEADER * (count + 1) <= end;
         sound.then_some(Self { at, end, is_leaf: kind == LEAF, count })
     }
@@ -307,9 +310,11 @@ impl Blocks<'_> {
         if length > MAX_VALUE || self.taken > MAX_TAKEN {
             return Err(self.too_large().into());
         }
-        let (end, mut bytes) = (at + length, Vec::new());
+        let end = at + length;
+        let mut bytes = Vec::new();
         while at < end {
-            let (block, from) = (at / self.unit, at % self.unit);
+            let block = at / self.unit;
+            let from = at % self.unit;
             if !self.held.contains_key(&block) {
                 self.fetch(block).await?;
             }

@@ -124,7 +124,8 @@ impl FileReader for HostFiles<'_> {
         Box::pin(async move {
             let length = length.min(MAX_RANGE);
             let before = usize::try_from(offset % BLOCK as u64).unwrap_or(0);
-            let (skip, count) = (offset / BLOCK as u64, (before + length).div_ceil(BLOCK));
+            let skip = offset / BLOCK as u64;
+            let count = (before + length).div_ceil(BLOCK);
             let mut bytes = self.0.run(READ, &[file, &skip.to_string(), &count.to_string()]).await?;
             bytes.truncate(before + length);
             bytes.drain(..before.min(bytes.len()));
@@ -163,7 +164,8 @@ mod tests {
     #[test]
     fn reads_any_range() {
         let folder = tempfile::tempdir().unwrap();
-        let (path, all) = (folder.path().join("a file"), (0..=250).cycle().take(200_000).collect::<Vec<u8>>());
+        let path = folder.path().join("a file");
+        let all = (0..=250).cycle().take(200_000).collect::<Vec<u8>>();
         std::fs::write(&path, &all).unwrap();
         for (offset, length) in [(0, 1), (65_535, 2), (70_000, 100_000), (199_990, 50), (300_000, 8), (7, 0)] {
             let read = finish(HostFiles(&Local).read(path.to_str().unwrap(), offset as u64, length)).unwrap();

@@ -104,11 +104,12 @@ struct Mount {
 
 impl Survey {
     fn parse(said: &[u8]) -> Self {
-        let (mut survey, mut declared) = (Self::default(), Vec::new());
+        let mut survey = Self::default();
+        let mut declared = Vec::new();
         for line in String::from_utf8_lossy(said).lines() {
             let Some((kind, rest)) = line.split_once('\t') else { continue };
-            let (fields, words): (Vec<&str>, Vec<&str>) =
-                (rest.split('\t').collect(), rest.split_whitespace().collect());
+            let fields: Vec<&str> = rest.split('\t').collect();
+            let words: Vec<&str> = rest.split_whitespace().collect();
             match (kind, &fields[..], &words[..]) {
                 ("place", [given, real, broken], _) => survey.places.push(Place {
                     given: (*given).to_owned(),

@@ -47,7 +47,8 @@ impl Proxy {
         let failed = |error| FailureStage::ProxyUnreachable { address: self.address.clone(), error };
         let mut stream = TcpStream::connect(&self.address).await.map_err(failed)?;
         let header = |login: &String| format!("Proxy-Authorization: Basic {}\r\n", BASE64_STANDARD.encode(login));
-        let (to, login) = (target.address(), self.login.as_ref().map(header).unwrap_or_default());
+        let to = target.address();
+        let login = self.login.as_ref().map(header).unwrap_or_default();
         let request = format!("CONNECT {to} HTTP/1.1\r\nHost: {to}\r\n{login}\r\n");
         stream.write_all(request.as_bytes()).await.map_err(failed)?;
         // byte by byte: the data after the head belongs to the target

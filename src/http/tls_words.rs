@@ -53,7 +53,8 @@ pub fn plain(error: &(dyn StdError + 'static)) -> String {
         deepest = source;
     }
     let io = deepest.downcast_ref::<std::io::Error>();
-    let (whole, deepest) = (error.to_string(), deepest.to_string());
+    let whole = error.to_string();
+    let deepest = deepest.to_string();
     if io.is_some_and(|io| io.get_ref().is_some()) || whole == deepest {
         deepest
     } else {

@@ -155,7 +155,8 @@ impl<'a> Builder<'a> {
             let own =
                 |n| with_number.iter().map(|(name, tree)| ((*name).clone(), Arc::new(numbered(tree, n)))).collect();
             let vars = std::iter::once(Arc::clone(&shared)).chain(number.map(own).map(Arc::new)).collect();
-            let (entry, connect) = (entry.clone(), connect.clone());
+            let entry = entry.clone();
+            let connect = connect.clone();
             let draft = Draft { ansible_name: None, span: name.span, number, entry, vars, connect };
             self.hosts.insert(HostName::new(host), draft);
         }

@@ -184,7 +184,8 @@ impl<'a> Loader<'a> {
         let whole = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         let folder = whole.parent().unwrap_or(Path::new("")).to_path_buf();
         self.to_mask.extend((format.is_ansible() || text.contains("ansible_")).then_some(source));
-        let (data, diags) = (&mut self.ansible, self.diags);
+        let data = &mut self.ansible;
+        let diags = self.diags;
         data.folder.clone_from(&folder);
         let report = |result: Result<(), Diagnostic>| result.unwrap_or_else(|error| diags.push(error));
         let tree = || yaml11::read(source, text, diags);

@@ -70,7 +70,8 @@ pub(super) fn typed<'a>(flat: impl Iterator<Item = (&'a str, &'a str)>) -> Servi
     let mut all = ServiceDescriptions::new();
     for (key, value) in flat {
         let Some((name, key)) = key.strip_prefix(PREFIX).and_then(|rest| rest.split_once('/')) else { continue };
-        let (service, value) = (all.entry(name.to_owned()).or_default(), value.to_owned());
+        let service = all.entry(name.to_owned()).or_default();
+        let value = value.to_owned();
         match key {
             "program" => service.program = Some(value),
             "data" => service.data = Some(value),

@@ -142,7 +142,8 @@ impl SshConfig {
     /// The first alias of each machine, with its place and its route.
     fn machines(&self) -> Vec<(&str, Span, SshRoute)> {
         // most blocks name their hosts, and need not be tried on all others
-        let (mut named, mut general) = (HashMap::<&str, Vec<usize>>::new(), Vec::new());
+        let mut named = HashMap::<&str, Vec<usize>>::new();
+        let mut general = Vec::new();
         for (at, block) in self.blocks.iter().enumerate() {
             match block.conditions.last() {
                 _ if block.settings.is_empty() || block.conditions.iter().any(Line::is_undecided) => {}
@@ -152,7 +153,8 @@ impl SshConfig {
                 _ => general.push(at),
             }
         }
-        let (mut all, mut seen) = (Vec::new(), HashSet::new());
+        let mut all = Vec::new();
+        let mut seen = HashSet::new();
         for block in &self.blocks {
             let Some(line) = block.conditions.last() else { continue };
             for alias in line.aliases().filter(|alias| block.may_apply_to(alias)) {

@@ -26,7 +26,8 @@ impl Journal {
         let partial = partial.prefix(".refloat-backup").permissions(Permissions::from_mode(0o700)).tempdir_in(parent);
         let mut partial = partial.map_err(failed)?;
         let _lock = self.prune_lock().await?;
-        let (from, copy) = (Folder::look(self.path())?, partial.path().to_owned());
+        let from = Folder::look(self.path())?;
+        let copy = partial.path().to_owned();
         let (runs, loose) = blocking(move || copy_all(&from, &copy)).await?;
         // those that were packed in between have lost files
         for run in loose {

@@ -97,7 +97,8 @@ impl Journal {
     /// Imports an exported run atomically. If the run exists here, the common events must match, and only new ones are added.
     pub async fn import(&self, bytes: Vec<u8>) -> Result<RunId, JournalError> {
         let mut bundle = blocking(move || read(&bytes)).await?;
-        let (run, events) = (bundle.run.clone(), bundle.rows.len());
+        let run = bundle.run.clone();
+        let events = bundle.rows.len();
         let held = self.lock(&run).await?;
         let here = self.store.rows(&run, 1).await?;
         // an earlier export of the same events may have lacked them
@@ -188,7 +189,9 @@ fn write(Bundle { run, rows, files }: &Bundle) -> Vec<u8> {
         beside.push(b'\n');
     }
     let end = rows.last().map_or_else(|| ChainHead::start(run), |row| row.head);
-    let (refloat, head, files) = ("run".to_owned(), end.digest, Some(Digest::of(&beside)));
+    let refloat = "run".to_owned();
+    let head = end.digest;
+    let files = Some(Digest::of(&beside));
     let title = Title { refloat, form: FORM, run: run.clone(), events: rows.len(), head, files };
     let mut bytes = Vec::new();
     line(&mut bytes, &serde_json::to_string(&title).expect("texts and numbers are JSON"));
@@ -215,7 +218,8 @@ pub(super) fn read(bytes: &[u8]) -> Result<Bundle, JournalError> {
     if title.refloat != "run" || title.form != FORM {
         return Err(not_one(format!("its format is {}, this version reads {FORM}", title.form)));
     }
-    let (mut rows, mut head) = (Vec::new(), ChainHead::start(&title.run));
+    let mut rows = Vec::new();
+    let mut head = ChainHead::start(&title.run);
     for _ in 0..title.events {
         let json = next(&mut rest)?.to_owned();
         head = head.next(&json);

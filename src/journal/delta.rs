@@ -28,9 +28,12 @@ const STRIDE: usize = 32;
 pub(super) fn encode(base: &[u8], text: &[u8]) -> Vec<u8> {
     let all = [base, text].concat();
     let mut places = Places::new(&all);
-    let (mut copies, mut new) = (Vec::new(), Vec::new());
+    let mut copies = Vec::new();
+    let mut new = Vec::new();
     // the text is covered up to `done`, by a copy whose source ended at `source`
-    let (mut at, mut done, mut source) = (base.len(), base.len(), 0);
+    let mut at = base.len();
+    let mut done = base.len();
+    let mut source = 0;
     while at < all.len() {
         let Some((mut from, mut length)) = places.find(at, source, at - done) else {
             at += 1;
@@ -63,9 +66,12 @@ pub(super) fn decode(base: &[u8], delta: &[u8]) -> Option<Vec<u8>> {
     let mut rest = &parts[..];
     let length = read_number(&mut rest)?;
     let (mut copies, mut new) = rest.split_at_checked(length)?;
-    let (mut all, mut source) = (base.to_vec(), 0);
+    let mut all = base.to_vec();
+    let mut source = 0;
     while !copies.is_empty() {
-        let (before, length, away) = (read_number(&mut copies)?, read_number(&mut copies)?, read_number(&mut copies)?);
+        let before = read_number(&mut copies)?;
+        let length = read_number(&mut copies)?;
+        let away = read_number(&mut copies)?;
         all.extend_from_slice(new.split_off(..before)?);
         let expected: usize = source + before;
         let from = if away & 1 == 1 { expected.checked_sub(away >> 1)? } else { expected.checked_add(away >> 1)? };
@@ -118,7 +124,9 @@ impl<'a> Places<'a> {
 
     /// The length of the common prefix at `from` and `at`, without overlap.
     fn common(&self, from: usize, at: usize) -> usize {
-        let (all, most, mut length) = (self.all, at.saturating_sub(from).min(self.all.len() - at), 0);
+        let all = self.all;
+        let most = at.saturating_sub(from).min(self.all.len() - at);
+        let mut length = 0;
         while length < most && all[from + length] == all[at + length] {
             length += 1;
         }
@@ -168,7 +176,8 @@ mod tests {
 
     #[test]
     fn only_the_changes_take_room() {
-        let (base, text) = (lines(998), lines(1_004));
+        let base = lines(998);
+        let text = lines(1_004);
         let delta = encode(&base, &text);
         assert!(delta.len() * 30 < encode(&[], &text).len(), "{}", delta.len());
         assert_eq!(decode(&base, &delta), Some(text));
@@ -176,7 +185,8 @@ mod tests {
 
     #[test]
     fn damage_and_another_base_are_noticed() {
-        let (base, text) = (&lines(1)[..900], &lines(22)[..900]);
+        let base = &lines(1)[..900];
+        let text = &lines(22)[..900];
         let delta = encode(base, text);
         assert_eq!(decode(&base.to_ascii_uppercase(), &delta), None);
         for at in 0..delta.len() {
@@ -194,7 +204,8 @@ mod tests {
             pieces in vec(vec(0..3_u8, 0..150), 4), base in vec(0..4_usize, 0..8), text in vec(0..4_usize, 0..8),
         ) {
             let join = |order: Vec<usize>| order.into_iter().flat_map(|n| pieces[n].clone()).collect::<Vec<u8>>();
-            let (base, text) = (join(base), join(text));
+            let base = join(base);
+            let text = join(text);
             prop_assert_eq!(decode(&base, &encode(&base, &text)), Some(text));
         }
     }

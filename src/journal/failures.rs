@@ -34,8 +34,10 @@ impl Settlements {
     ) -> Self {
         let mut newest_first: Vec<&ListedRun> = runs.iter().collect();
         newest_first.sort_by(|one, other| other.run.cmp(&one.run));
-        let (mut all, mut successes) = (HashMap::new(), HashMap::<_, Vec<&ListedRun>>::new());
-        let (mut open_symptoms, mut cures) = (HashSet::new(), HashMap::<_, Vec<&ListedRun>>::new());
+        let mut all = HashMap::new();
+        let mut successes = HashMap::<_, Vec<&ListedRun>>::new();
+        let mut open_symptoms = HashSet::new();
+        let mut cures = HashMap::<_, Vec<&ListedRun>>::new();
         for run in newest_first {
             let is_dismissed = || dismissed.get(run.run.as_str()) == Some(&ending(run));
             let cures = cures.entry((&run.runbook, inventory(run))).or_default();

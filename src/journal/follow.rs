@@ -91,7 +91,9 @@ impl EventFollower {
 
     fn begin_reading(&self) -> StoreFuture<(bool, Vec<EventRow>)> {
         let alive = if let Source::Poll(alive, _) = &self.source { alive() } else { ready(Ok(true)) };
-        let (store, run, next) = (Arc::clone(&self.store), self.run.clone(), self.next);
+        let store = Arc::clone(&self.store);
+        let run = self.run.clone();
+        let next = self.next;
         // in this order, to read everything that the process wrote before it released the run
         Box::pin(async move { Ok((alive.await?, store.rows(&run, next).await?)) })
     }

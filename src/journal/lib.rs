@@ -140,7 +140,8 @@ impl Journal {
         let Some(url) = &location.store else { return Self::open(&location.folder, clock, redactor) };
         let database = postgres::Database::open(url, location.patience)?;
         let locks = Arc::new(postgres::SessionLocks::new(database.clone()));
-        let (store, files) = (Arc::new(database.clone()), Arc::new(database));
+        let store = Arc::new(database.clone());
+        let files = Arc::new(database);
         Ok(Self { location: location.clone(), store, files, locks, clock, redactor })
     }
 
@@ -249,7 +250,9 @@ impl Journal {
     }
 
     fn log(&self, state: RunState, head: ChainHead, held: Arc<dyn HeldRun>, files: Arc<dyn OpenFiles>) -> RunLog {
-        let (packing, clock, redactor) = (self.packing(), Arc::clone(&self.clock), self.redactor.clone());
+        let packing = self.packing();
+        let clock = Arc::clone(&self.clock);
+        let redactor = self.redactor.clone();
         RunLog::new(Parts { packing, clock, redactor, files, held, state, head })
     }
 
@@ -319,7 +322,8 @@ impl Journal {
 
     /// Follows a run that any process executes, from event `from` on, until that process lets go of it.
     pub fn follow(&self, run: &RunId, from: u64) -> EventFollower {
-        let (journal, watched) = (self.clone(), run.clone());
+        let journal = self.clone();
+        let watched = run.clone();
         EventFollower::poll(Arc::clone(&self.store), run.clone(), from, move || journal.alive(&watched))
     }
 
@@ -342,7 +346,8 @@ impl Journal {
         &self,
         mut progress: impl FnMut(usize, usize),
     ) -> Result<(usize, Vec<(RunId, HistoryDamage)>), JournalError> {
-        let (runs, mut damaged) = (self.ids(usize::MAX).await?, Vec::new());
+        let runs = self.ids(usize::MAX).await?;
+        let mut damaged = Vec::new();
         for (done, run) in runs.iter().enumerate() {
             progress(done, runs.len());
             match self.verify(run, None).await {

@@ -30,7 +30,8 @@ impl Journal {
         };
         let limit = filter.limit.unwrap_or(usize::MAX);
         let mut rows = rows.into_iter().filter_map(passing).collect::<Vec<_>>().into_iter().peekable();
-        let (mut found, mut folded) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut folded = Vec::new();
         for run in stale.into_iter().filter(|run| filter.run.as_ref().is_none_or(|only| only == run)) {
             found.extend(std::iter::from_fn(|| rows.next_if(|row| row.run > run)));
             if found.len() >= limit {

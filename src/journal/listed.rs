@@ -212,8 +212,10 @@ impl ListedRun {
 
     /// The row of a run that no process executes.
     pub fn of(state: &RunState) -> Self {
-        let (header, closed) = (state.header(), state.closed().map(|(_, closed)| closed));
-        let (origin, reason) = (header.origin.as_ref(), header.reason.as_ref().map(ToString::to_string));
+        let header = state.header();
+        let closed = state.closed().map(|(_, closed)| closed);
+        let origin = header.origin.as_ref();
+        let reason = header.reason.as_ref().map(ToString::to_string);
         let duties = state.owed_duties().map(|duty| OpenDuty {
             step: duty.step.clone(),
             host: duty.host.clone(),

@@ -42,7 +42,8 @@ impl Local {
 
 impl Files for Local {
     fn blob(&self, run: &RunId, blob: &BlobRef) -> StoreFuture<Option<Vec<u8>>> {
-        let (folder, blob) = (self.folder.run(run), blob.clone());
+        let folder = self.folder.run(run);
+        let blob = blob.clone();
         blocking(move || Ok(blobs::read(&folder, &blob)))
     }
 

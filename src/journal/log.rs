@@ -295,7 +295,8 @@ impl RunLog {
             rows.push(row);
             events.push(Arc::new(event));
         }
-        let (committed, publish) = (self.0.committed.clone(), events.clone());
+        let committed = self.0.committed.clone();
+        let publish = events.clone();
         let done = Box::new(move |result: Result<(), JournalError>| {
             if result.is_ok() {
                 // No receiver is fine: reporters are best effort, and the store has every event.

@@ -39,7 +39,8 @@ impl Journal {
         mut progress: impl FnMut(usize, usize),
     ) -> Result<MigrationResult, JournalError> {
         let runs = self.ids(usize::MAX).await?;
-        let (all, mut migrated) = (runs.len(), MigrationResult::default());
+        let all = runs.len();
+        let mut migrated = MigrationResult::default();
         let name = &to.location.to_string();
         let copies = stream::iter(runs).map(|run| async move { (self.copy_run(&run, to, name).await, run) });
         let mut copies = copies.buffered(AT_ONCE);

@@ -66,7 +66,8 @@ impl Contents {
             let base = delta::decode(&[], base)?;
             Some(delta::encode(&base, &text)).filter(|bytes| delta::decode(&base, bytes).as_ref() == Some(&text))
         };
-        let (run, events) = (opened.run.clone(), self.events.len() as u64);
+        let run = opened.run.clone();
+        let events = self.events.len() as u64;
         if let Some(base) = newest
             && let Some(bytes) = against(&base.bytes).filter(|bytes| !is_worn(base.bytes.len(), base.uses, bytes.len()))
         {

@@ -86,7 +86,8 @@ pub(super) fn save(connection: &Connection, pack: &PackRow, base: Option<&[u8]>)
     if let Some(base) = base {
         connection.execute("INSERT OR IGNORE INTO bases VALUES (?1, ?2)", params![pack.base, base])?;
     }
-    let (run, events) = (pack.run.as_str(), number(pack.events));
+    let run = pack.run.as_str();
+    let events = number(pack.events);
     connection.execute("REPLACE INTO packs VALUES (?1, ?2, ?3, ?4)", params![run, pack.base, events, pack.bytes])?;
     connection.execute("DELETE FROM events WHERE run = ?1 AND seq <= ?2", params![run, events]).map(drop)
 }

@@ -38,10 +38,12 @@ impl Packing {
 
     async fn move_to_pack(&self, state: &RunState, whole: bool, held: &dyn HeldRun) -> Result<(), JournalError> {
         let Some(upkeep) = self.store.upkeep() else { return Ok(()) };
-        let (opened, run) = (state.header().clone(), &state.header().run);
+        let opened = state.header().clone();
+        let run = &state.header().run;
         // also stores the end of the transcript
         held.confirm().await?;
-        let (mut contents, names) = (Contents::default(), &PACKED[..if whole { 3 } else { 2 }]);
+        let mut contents = Contents::default();
+        let names = &PACKED[..if whole { 3 } else { 2 }];
         if whole {
             contents.events = self.store.rows(run, 1).await?.into_iter().map(|row| row.json).collect();
         }

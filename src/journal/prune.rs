@@ -87,7 +87,8 @@ fn last_answers(checks: &[ListedRun]) -> impl Iterator<Item = &RunId> {
         subjects.entry(check.subject()).or_default().push(check);
     }
     subjects.into_values().flat_map(|mut checks| {
-        let (answer, mut seen) = (checks[0].answer(), HashSet::new());
+        let answer = checks[0].answer();
+        let mut seen = HashSet::new();
         let since = checks.iter().copied().take_while(|check| check.answer() == answer).last();
         checks.retain(|check| seen.insert(check.answer()));
         checks.into_iter().chain(since).map(|check| &check.run)
@@ -103,7 +104,8 @@ impl Journal {
     /// Looks at the runs that pass one of the filters, and whose last event is before its `until`. `busy` are the runs of
     /// open jobs. Nothing is changed.
     pub async fn plan_prune(&self, filters: &[ListFilter], busy: &[RunId]) -> Result<PrunePlan, JournalError> {
-        let (shown, mut pruning) = (self.readiness_runs().await?, PrunePlan::default());
+        let shown = self.readiness_runs().await?;
+        let mut pruning = PrunePlan::default();
         let runs =
             self.list(&ListFilter { mode: Some(RunMode::Run), drill: Some(false), ..ListFilter::default() }).await?;
         let settlements = self.settlements(&runs, |run| run.inventory.clone()).await?;
@@ -183,7 +185,8 @@ impl Journal {
                 break;
             }
             let Some(state) = self.state_if_readable(&old.run).await? else { continue };
-            let (changed, before) = (changed_hosts(&state).collect::<HashSet<_>>(), hosts.len());
+            let changed = changed_hosts(&state).collect::<HashSet<_>>();
+            let before = hosts.len();
             hosts.retain(|host, opened| *opened >= old.updated || !changed.contains(host));
             if hosts.len() < before || staying.iter().any(|row| state.has_taken_over(&row.run)) {
                 found.insert(old.run.clone());

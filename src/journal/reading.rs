@@ -40,8 +40,8 @@ impl SurveyReading {
     /// A stored reading. One that cannot be decoded is unknown and overdue, so that it ends no alert.
     pub(super) fn decode(stored: &serde_json::Value) -> Option<Self> {
         Self::deserialize(stored).ok().or_else(|| {
-            let (inventory, survey) =
-                (Vec::deserialize(&stored["inventory"]).ok()?, stored["found"]["survey"].as_str()?);
+            let inventory = Vec::deserialize(&stored["inventory"]).ok()?;
+            let survey = stored["found"]["survey"].as_str()?;
             Some(Self::failed(&inventory, survey, "its stored reading cannot be decoded", Timestamp(0)))
         })
     }

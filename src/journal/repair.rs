@@ -94,7 +94,8 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
     let mut save = |run: RunId| {
         let packed = salvage.pack(&run).map(|(pack, base)| (StoredPack { base, bytes: pack.bytes.clone() }, pack));
         let packed = packed.filter(|(packed, _)| packed.open().is_some());
-        let (loose, files) = (salvage.rows(&run, 1), folder.run(&run));
+        let loose = salvage.rows(&run, 1);
+        let files = folder.run(&run);
         let rows = if let Some((packed, _)) = &packed { unpack(&run, packed, loose) } else { loose };
         let (mut rows, mut saved) = left(&run, rows, &files, packed.is_some());
         if saved == SavedPart::Whole && packed.is_none() && files.exists() && !files.join(PLAN).exists() {

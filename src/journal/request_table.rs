@@ -82,7 +82,8 @@ impl Drop for Listener {
 }
 
 fn listen(connection: &Connection, run: &str, heard: &UnboundedSender<RunRequest>, stopped: &Receiver<()>) {
-    let (mut seen, mut last) = (None, 0);
+    let mut seen = None;
+    let mut last = 0;
     while !heard.is_closed() {
         // a failed read is retried at the next poll; the writer reports the journal's errors
         let version = connection.pragma_query_value(None, "data_version", |row| row.get::<_, i64>(0)).ok();

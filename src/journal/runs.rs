@@ -49,7 +49,8 @@ impl Journal {
     /// Maps the header of each run with `keep`, newest first. Packed checks and unreadable runs are left out.
     pub async fn openings<T>(&self, mut keep: impl FnMut(&RunHeader) -> Option<T>) -> Result<Vec<T>, JournalError> {
         const AT_ONCE: usize = 500;
-        let (mut kept, mut before) = (Vec::new(), None);
+        let mut kept = Vec::new();
+        let mut before = None;
         loop {
             let rows = self.store.openings(before.as_ref(), AT_ONCE).await?;
             for (_, row) in &rows {

@@ -44,7 +44,8 @@ impl Salvage {
     pub(super) fn of(path: &Path) -> std::io::Result<Self> {
         let pages = Pages::open(path)?;
         let mut rows: BTreeMap<RunId, Vec<(u64, Cell)>> = BTreeMap::new();
-        let (mut packs, mut bases) = (HashMap::new(), HashMap::new());
+        let mut packs = HashMap::new();
+        let mut bases = HashMap::new();
         for number in 1..=pages.count {
             let Some(page) = pages.read(number) else { continue };
             for at in cells(&page, number) {
@@ -176,7 +177,8 @@ impl Pages {
 fn committed(log: &File, size: usize) -> HashMap<u32, u64> {
     const HEAD: usize = 32;
     const FRAME: usize = 24;
-    let (mut pages, mut waiting) = (HashMap::new(), Vec::new());
+    let mut pages = HashMap::new();
+    let mut waiting = Vec::new();
     let mut head = [0; HEAD];
     if log.read_exact_at(&mut head, 0).is_err() {
         return pages;
@@ -221,7 +223,8 @@ fn cells(page: &[u8], number: u32) -> Vec<usize> {
 /// The row that a record is, by the types of its fields.
 fn record(payload: &[u8]) -> Option<Record> {
     let (head, used) = varint(payload)?;
-    let (mut kinds, mut rest) = (payload.get(used..head)?, &payload[head..]);
+    let mut kinds = payload.get(used..head)?;
+    let mut rest = &payload[head..];
     let mut field = || {
         let (kind, used) = varint(kinds)?;
         kinds = &kinds[used..];
@@ -247,7 +250,8 @@ fn record(payload: &[u8]) -> Option<Record> {
         1..=6 | 8 => Some(value.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))),
         _ => None,
     };
-    let (key, second) = (text(field()?)?, field()?);
+    let key = text(field()?)?;
+    let second = field()?;
     if let Some(bytes) = blob(second) {
         return Some(Record::Base(key, bytes));
     }
@@ -255,7 +259,9 @@ fn record(payload: &[u8]) -> Option<Record> {
     if let Some(base) = text(second) {
         return Some(Record::Pack(PackRow { run, base, events: integer(field()?)?, bytes: blob(field()?)? }));
     }
-    let (seq, json, digest) = (integer(second)?, text(field()?)?, text(field()?)?.parse().ok()?);
+    let seq = integer(second)?;
+    let json = text(field()?)?;
+    let digest = text(field()?)?.parse().ok()?;
     Some(Record::Event(run, EventRow { head: ChainHead { seq, digest }, json }))
 }
 

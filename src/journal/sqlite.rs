@@ -72,7 +72,8 @@ impl SqliteStore {
             .name("journal".into())
             .spawn(move || write_all(connection, &file, &batches))
             .map_err(|source| JournalError::file("starting the writer of", path, source))?;
-        let (queue, writer) = (Some(queue), Some(writer));
+        let queue = Some(queue);
+        let writer = Some(writer);
         Ok(Self { path: path.to_owned(), queue, writer, listeners: Mutex::default(), salvage: None })
     }
 
@@ -97,7 +98,8 @@ impl SqliteStore {
         query: impl Fn(&Connection) -> rusqlite::Result<T> + Send + 'static,
         left: impl FnOnce(&Salvage) -> T + Send + 'static,
     ) -> StoreFuture<T> {
-        let (path, salvage) = (self.path.clone(), self.salvage.clone());
+        let path = self.path.clone();
+        let salvage = self.salvage.clone();
         blocking(move || match (read(&path, query), salvage) {
             (Err(damaged @ JournalError::Corrupt { .. }), Some(salvage)) => {
                 let salvage = salvage.get_or_init(|| {
@@ -177,12 +179,14 @@ impl Store for SqliteStore {
     }
 
     fn loose_rows(&self, run: &RunId, from: u64) -> StoreFuture<Vec<EventRow>> {
-        let (asked, left) = (run.clone(), run.clone());
+        let asked = run.clone();
+        let left = run.clone();
         self.look(move |connection| queries::rows(connection, &asked, from), move |salvage| salvage.rows(&left, from))
     }
 
     fn runs(&self, beginning: &str, most: usize) -> StoreFuture<Vec<RunId>> {
-        let (asked, left) = (beginning.to_owned(), beginning.to_owned());
+        let asked = beginning.to_owned();
+        let left = beginning.to_owned();
         self.look(
             move |connection| pack_table::all_runs(connection, &asked, most),
             move |salvage| salvage.runs().filter(|run| run.as_str().starts_with(&left)).take(most).cloned().collect(),
@@ -190,7 +194,8 @@ impl Store for SqliteStore {
     }
 
     fn openings(&self, before: Option<&RunId>, most: usize) -> StoreFuture<Vec<(RunId, EventRow)>> {
-        let (asked, left) = (before.cloned(), before.cloned());
+        let asked = before.cloned();
+        let left = before.cloned();
         self.look(
             move |connection| queries::openings(connection, asked.as_ref(), most),
             move |salvage| {
@@ -231,7 +236,10 @@ impl Store for SqliteStore {
     }
 
     fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> StoreFuture<()> {
-        let (path, kind, key, writable) = (self.path.clone(), kind.to_owned(), key.to_owned(), self.queue.is_some());
+        let path = self.path.clone();
+        let kind = kind.to_owned();
+        let key = key.to_owned();
+        let writable = self.queue.is_some();
         blocking(move || {
             if !writable {
                 return Err(JournalError::Stopped);
@@ -242,7 +250,10 @@ impl Store for SqliteStore {
     }
 
     fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> StoreFuture<bool> {
-        let (path, kind, key, writable) = (self.path.clone(), kind.to_owned(), key.to_owned(), self.queue.is_some());
+        let path = self.path.clone();
+        let kind = kind.to_owned();
+        let key = key.to_owned();
+        let writable = self.queue.is_some();
         blocking(move || {
             if !writable {
                 return Err(JournalError::Stopped);
@@ -253,17 +264,22 @@ impl Store for SqliteStore {
     }
 
     fn documents(&self, kind: &str, key: Option<&str>) -> StoreFuture<Vec<(String, String)>> {
-        let (kind, key) = (kind.to_owned(), key.map(str::to_owned));
+        let kind = kind.to_owned();
+        let key = key.map(str::to_owned);
         self.look(move |connection| document_table::select(connection, &kind, key.as_deref()), |_| Vec::new())
     }
 
     fn ask(&self, run: &RunId, by: &str, want: &RunRequestKind) -> StoreFuture<i64> {
-        let (path, run, by, want) = (self.path.clone(), run.to_string(), by.to_owned(), want.clone());
+        let path = self.path.clone();
+        let run = run.to_string();
+        let by = by.to_owned();
+        let want = want.clone();
         blocking(move || request_table::ask(&path, &run, &by, &want))
     }
 
     fn answer(&self, id: i64, answer: &RunRequestAnswer) -> StoreFuture<()> {
-        let (path, answer) = (self.path.clone(), answer.clone());
+        let path = self.path.clone();
+        let answer = answer.clone();
         blocking(move || request_table::answer(&path, id, &answer))
     }
 
@@ -275,7 +291,8 @@ impl Store for SqliteStore {
 
 impl StoreUpkeep for SqliteStore {
     fn packed(&self, run: &RunId, events: u64) -> StoreFuture<Option<StoredPack>> {
-        let (asked, left) = (run.clone(), run.clone());
+        let asked = run.clone();
+        let left = run.clone();
         self.look(
             move |connection| pack_table::packed(connection, &asked, events),
             move |salvage| {

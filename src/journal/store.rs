@@ -96,8 +96,10 @@ pub trait Store: Send + Sync {
 
     /// The rows of a run with numbers from `from` on.
     fn rows(&self, run: &RunId, from: u64) -> StoreFuture<Vec<EventRow>> {
-        let (run, from) = (run.clone(), from.max(1));
-        let (loose, packed) = (self.loose_rows(&run, from), self.upkeep().map(|upkeep| upkeep.packed(&run, from)));
+        let run = run.clone();
+        let from = from.max(1);
+        let loose = self.loose_rows(&run, from);
+        let packed = self.upkeep().map(|upkeep| upkeep.packed(&run, from));
         Box::pin(async move {
             // in this order, since rows may move into the pack in between
             let loose = loose.await?;
@@ -177,7 +179,8 @@ pub trait StoreUpkeep: Send + Sync {
 /// The rows of a pack, then the loose ones after them. A damaged pack is a row that fits no chain.
 pub(super) fn unpack(run: &RunId, packed: &StoredPack, loose: Vec<EventRow>) -> Vec<EventRow> {
     let Some(contents) = packed.open() else { return vec![EventRow::stored(1, "null".to_owned(), "")] };
-    let (mut head, mut rows) = (ChainHead::start(run), Vec::new());
+    let mut head = ChainHead::start(run);
+    let mut rows = Vec::new();
     for json in contents.events {
         head = head.next(&json);
         rows.push(EventRow { head, json });

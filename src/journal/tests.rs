@@ -169,7 +169,8 @@ async fn what_was_recorded_is_there_after_everything_was_closed() {
     assert_eq!(keys, [unit("r1", "stop", "a").key, unit("r1", "stop", "b").key]);
     let end = log.end(keys[0], Outcome::Changed, RedactedJson::default(), 12).await.expect("ends");
     assert_eq!((end.seq, log.head().seq), (4, 4));
-    let (state, head) = (log.state(), log.head());
+    let state = log.state();
+    let head = log.head();
     drop(log);
 
     let journal = place.open();
@@ -185,7 +186,8 @@ async fn what_was_recorded_is_there_after_everything_was_closed() {
 #[tokio::test]
 async fn one_process_at_a_time_executes_a_run_and_only_it_is_alive() {
     let place = TempJournal::new();
-    let (journal, other) = (place.open(), place.open());
+    let journal = place.open();
+    let other = place.open();
     let log = begun(&journal, "r1").await;
     assert_eq!(other.summary(&run("r1")).await.expect("there").status, RunStatus::Alive);
     let refused = other.resume(&run("r1"), resumed()).await.err().expect("refused");
@@ -208,7 +210,8 @@ async fn a_unit_that_was_left_open_is_reclaimed_once_and_only_by_the_process_tha
     let journal = place.open();
     let log = begun(&journal, "r1").await;
     record(&log, step("stop")).await;
-    let (a, b) = (unit("r1", "stop", "a"), unit("r1", "stop", "b"));
+    let a = unit("r1", "stop", "a");
+    let b = unit("r1", "stop", "b");
     log.start(vec![a.clone(), b.clone()]).await.expect("starts");
     log.end(b.key, Outcome::Ok, RedactedJson::default(), 1).await.expect("ends");
     assert!(log.reclaim(&a.key).is_err(), "it was started here");
@@ -463,8 +466,10 @@ async fn a_newer_journal_and_a_file_that_is_none_are_refused_as_they_are() {
 #[tokio::test]
 async fn a_request_is_answered_once_or_withdrawn_and_a_version_that_does_not_know_it_says_so() {
     let place = TempJournal::new();
-    let (here, there) = (place.open(), place.open());
-    let (ours, long) = (run("r1"), Duration::from_mins(1));
+    let here = place.open();
+    let there = place.open();
+    let ours = run("r1");
+    let long = Duration::from_mins(1);
     let log = begun(&here, "r1").await;
     let cancel = RunRequestKind::Cancel { now: true };
     // no listener: after the deadline no request is left that could be answered later
@@ -516,8 +521,10 @@ async fn a_journal_of_the_first_format_is_read_as_it_is_and_grows_a_table_when_i
 
 #[tokio::test]
 async fn a_run_is_carried_to_another_machine_and_only_if_it_is_whole_and_the_same() {
-    let (here, there) = (TempJournal::new(), TempJournal::new());
-    let (from, to) = (here.open(), there.open());
+    let here = TempJournal::new();
+    let there = TempJournal::new();
+    let from = here.open();
+    let to = there.open();
     let log = begun(&from, "r1").await;
     assert!(from.export(&run("r1")).await.is_err(), "it goes on");
     drop(log);

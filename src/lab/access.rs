@@ -22,7 +22,8 @@ pub(super) fn write_keys(dir: &Path, places: &[LabEndpoint]) -> Result<(), LabEr
         keygen(&key, name)?;
         let public = read(&key.with_extension("pub"))?;
         let mut words = public.split_ascii_whitespace();
-        let (kind, data) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
+        let kind = words.next().unwrap_or_default();
+        let data = words.next().unwrap_or_default();
         let _ = match port {
             22 => writeln!(known, "{name},{address} {kind} {data}"),
             _ => writeln!(known, "[{name}]:{port},[{address}]:{port} {kind} {data}"),
@@ -61,7 +62,8 @@ fn ssh_path(path: &Path) -> String {
 
 /// The lab's inventory, in refloat's own form. Values are written as JSON, which YAML contains.
 pub(super) fn inventory(record: &Record) -> Result<String, LabError> {
-    let (spec, places) = (&record.spec, &record.places);
+    let spec = &record.spec;
+    let places = &record.places;
     let manager = spec.class.name();
     let mut text = String::from("# Written by `refloat lab up`.\ninventory: lab\n");
     let vars = spec.vars(record.mode)?;

@@ -44,7 +44,8 @@ pub(super) fn change(lab: &Lab, host: &str, wish: Option<Ipv4Addr>) -> Result<()
     lock.lock().map_err(at(&path))?;
     let mut lab = Lab::open(lab.dir())?;
     let place = lab.place(host)?;
-    let (old, new) = (place.address, choose(&lab.record.spec, lab.hosts(), place, wish)?);
+    let old = place.address;
+    let new = choose(&lab.record.spec, lab.hosts(), place, wish)?;
     if power::is_on(&lab, host) {
         power::init_of(&lab, host)?;
     }

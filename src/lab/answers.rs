@@ -62,7 +62,8 @@ impl Answers {
     }
 
     fn too_few(&self, step: &str, answers: usize) -> String {
-        let (id, answers) = (last_segment(step), count(answers, "answer"));
+        let id = last_segment(step);
+        let answers = count(answers, "answer");
         format!("{} has {answers} for `{id}`, and the step asks once more; add one to its list in `answers`", self.by)
     }
 

@@ -69,7 +69,8 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
         Fault::Drop { from, to, port } => {
             // the higher ports are those of clients, so replies pass
             let ports = port.map_or_else(|| "1-32767".to_owned(), |port| port.to_string());
-            let (from, to) = (cards(lab, from)?, cards(lab, to)?);
+            let from = cards(lab, from)?;
+            let to = cards(lab, to)?;
             drop_packets(
                 lab,
                 &format!("forward iifname {from} oifname {to} meta l4proto {{ tcp, udp }} th dport {ports}"),
@@ -225,7 +226,8 @@ fn slow(lab: &Lab, host: &str, millis: u64, loss: &str) -> Result<(), LabError> 
 
 /// The command that sets the delay and loss of a link; it replaces earlier settings.
 fn netem(card: &str, millis: u64, loss: &str) -> Vec<String> {
-    let (delay, loss) = (format!("{millis}ms"), format!("{}%", loss.trim_end_matches('%')));
+    let delay = format!("{millis}ms");
+    let loss = format!("{}%", loss.trim_end_matches('%'));
     let words = ["tc", "qdisc", "replace", "dev", card, "root", "netem", "delay", &delay, "loss", &loss];
     words.map(str::to_owned).to_vec()
 }

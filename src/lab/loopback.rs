@@ -50,7 +50,8 @@ pub(super) fn login() -> Result<String, LabError> {
 }
 
 pub(super) fn start(lab: &Lab) -> Result<(), LabError> {
-    let (dir, record) = (&lab.dir, &lab.record);
+    let dir = &lab.dir;
+    let record = &lab.record;
     write(&dir.join("bin/sudo"), 0o755, include_str!("assets/sudo.sh"))?;
     write(&dir.join("script/loopback.sh"), 0o644, include_str!("assets/loopback.sh"))?;
     let mut hosts = String::new();

@@ -54,7 +54,8 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn new(spec: LabSpec, mode: Isolation, user: String, places: Vec<LabEndpoint>) -> Self {
-        let (kit, data) = ((spec.kit.name().to_owned(), spec.kit.digest.clone()), spec.kit.data().cloned());
+        let kit = (spec.kit.name().to_owned(), spec.kit.digest.clone());
+        let data = spec.kit.data().cloned();
         Self { id: format!("refloat-lab-{}", RunId::generate()), spec, mode, user, places, kit, data }
     }
 

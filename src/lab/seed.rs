@@ -37,7 +37,8 @@ pub(super) fn write_seeds(dir: &Path, record: &Record) -> Result<(), LabError> {
 }
 
 fn lists(dir: &Path, record: &Record) -> Result<(), LabError> {
-    let (mut hosts, mut disks) = (String::new(), String::new());
+    let mut hosts = String::new();
+    let mut disks = String::new();
     for host in &record.spec.hosts {
         let _ = writeln!(hosts, "{} {}", host.name, host.address);
         let _ = writeln!(disks, "{} / 1024m", host.name);

@@ -108,7 +108,8 @@ impl LabSpec {
     /// The lab of `refloat lab up N --group GROUP`: the hosts are named after their group.
     pub fn grouped(kit: Kit, n: u16, group: &str) -> Result<Self, LabError> {
         if let Some(own) = kit.named_groups().next() {
-            let (name, own) = (kit.name(), &own.value);
+            let name = kit.name();
+            let own = &own.value;
             return Err(LabError::Spec { why: format!("the kit `{name}` is for the group {own}; leave out --group") });
         }
         Ok(Self { kit, ..Self::numbered(&group.replace('_', "-"), n, group) })
@@ -157,7 +158,8 @@ impl LabSpec {
 
     pub fn check(&self) -> Result<(), LabError> {
         self.check_hosts()?;
-        let (kit, refuse) = (self.kit.name(), |why: String| Err(LabError::Spec { why }));
+        let kit = self.kit.name();
+        let refuse = |why: String| Err(LabError::Spec { why });
         let is_empty = |group: &&str| !self.hosts.iter().flat_map(|host| &host.groups).any(|own| own == group);
         if let Some(group) = self.kit.required_groups().find(is_empty) {
             return refuse(format!("the kit `{kit}` needs hosts in the group {group}"));

@@ -76,7 +76,8 @@ impl<'a> Limit<'a> {
         let failed = |stderr: String| LabError::Program { program: format!("the command on {host}"), stderr };
         let broken = |error: std::io::Error| failed(error.to_string());
         // a pipe would stay open for as long as a daemon that the command starts
-        let (mut output, mut errors) = (tempfile::tempfile().map_err(broken)?, tempfile::tempfile().map_err(broken)?);
+        let mut output = tempfile::tempfile().map_err(broken)?;
+        let mut errors = tempfile::tempfile().map_err(broken)?;
         let stdout = if self.output { output.try_clone().map_err(broken)?.into() } else { Stdio::null() };
         command.args(["setsid", "--wait", "bash", "-c", RUN]).env("REFLOAT_LAB_COMMAND", script);
         command.stdin(Stdio::piped()).stdout(stdout).stderr(errors.try_clone().map_err(broken)?);

@@ -102,7 +102,8 @@ fn make(
     machine: &LabEnvironment,
     progress: &mut dyn FnMut(&str),
 ) -> Result<(), LabError> {
-    let (dir, record) = (&lab.dir, &lab.record);
+    let dir = &lab.dir;
+    let record = &lab.record;
     let spec = &record.spec;
     for folder in ["bin", "key", "run", "disk", "script", "operator"] {
         files::folder(&dir.join(folder), 0o755)?;
@@ -137,7 +138,8 @@ fn make(
 
 /// Starts the outer namespaces, detached from this process.
 fn start(lab: &Lab) -> Result<(), LabError> {
-    let (dir, record) = (&lab.dir, &lab.record);
+    let dir = &lab.dir;
+    let record = &lab.record;
     let mut command = process::blocking("setsid");
     command.args(["--fork", "bash"]).arg(dir.join("script/start.sh")).arg(dir).arg(&record.id);
     command.args(["--net", "--mount", "--pid"]);

@@ -200,7 +200,8 @@ impl<'a> Proof<'a> {
 
     /// Whether the round would have found this again if it were still so.
     fn ends(&self, finding: &Finding) -> bool {
-        let (state, host) = (self.checks.get(&finding.check), finding.host.as_deref().unwrap_or_default());
+        let state = self.checks.get(&finding.check);
+        let host = finding.host.as_deref().unwrap_or_default();
         let looked = state.is_some_and(|state| state.unreachable(host).is_none());
         let health = state.and_then(|state| state.header().diagnosis.as_ref()).map(|found| found.state);
         match finding.topic {

@@ -67,7 +67,8 @@ struct Told {
 impl Clusters {
     /// Returns the news. `scope` keeps new keys apart from those of other sites.
     pub(super) fn update(&mut self, all: &[&WatchedCluster], scope: &str, now: Timestamp) -> Vec<Message> {
-        let (mut before, mut messages) = (std::mem::take(&mut self.0), Vec::new());
+        let mut before = std::mem::take(&mut self.0);
+        let mut messages = Vec::new();
         for one in all {
             let mut told = before.remove(&one.name()).unwrap_or_default();
             if !told.waits(one, now) {
@@ -76,10 +77,8 @@ impl Clusters {
             self.0.insert(one.name(), told);
         }
         for (name, told) in before {
-            let (subject, text) = (
-                format!("No longer watched: {name}"),
-                "It has left the server, or this channel's limits. Its trouble may last.",
-            );
+            let subject = format!("No longer watched: {name}");
+            let text = "It has left the server, or this channel's limits. Its trouble may last.";
             messages.extend(as_one(
                 told.page.into_iter().chain(told.warning).map(|open| resolved(open, &subject, text, now)),
             ));
@@ -96,7 +95,8 @@ impl Told {
     /// Whether the state of a reading counts. A worse one must have lasted, in one piece or in several. A better one
     /// counts at once, unless the cluster flaps or has a page.
     fn has_lasted(&self, WatchedCluster { reading, lasting, .. }: &WatchedCluster) -> bool {
-        let (state, told) = (reading.found.state, self.state.unwrap_or(Health::Healthy));
+        let state = reading.found.state;
+        let told = self.state.unwrap_or(Health::Healthy);
         let ago = |time: Duration| Timestamp(reading.at.0.saturating_sub_unsigned(millis(time)));
         if let Some(since) = self.serving {
             return since <= ago(*lasting);
@@ -136,8 +136,11 @@ impl Told {
     }
 
     fn change(&mut self, cluster: &WatchedCluster, scope: &str, now: Timestamp) -> Vec<Message> {
-        let (reading, name, is_muted) = (&cluster.reading, cluster.name(), cluster.is_muted());
-        let (state, mut messages) = (reading.found.state, Vec::new());
+        let reading = &cluster.reading;
+        let name = cluster.name();
+        let is_muted = cluster.is_muted();
+        let state = reading.found.state;
+        let mut messages = Vec::new();
         let may_be_down = state == Health::Unknown && !reading.serves;
         // to lose sight of an outage does not end it
         self.is_down = state == Health::Outage || (may_be_down && self.is_down);
@@ -215,7 +218,8 @@ impl WatchedCluster {
     }
 
     fn message(&self, [scope, kind]: [&str; 2], subject: &str, now: Timestamp) -> Message {
-        let (found, key) = (&self.reading.found, Digest::of_parts([scope, kind, &self.name()]).to_string());
+        let found = &self.reading.found;
+        let key = Digest::of_parts([scope, kind, &self.name()]).to_string();
         let mut runbooks: Vec<String> = found.recoveries.iter().map(|one| one.runbook.clone()).collect();
         runbooks.extend(runbooks.is_empty().then(|| found.survey.clone()));
         let message = Message::new(
@@ -231,7 +235,8 @@ impl WatchedCluster {
 
     fn text(&self) -> String {
         const HOSTS: usize = 5;
-        let (SurveyReading { found, at, back, .. }, ServerLinks { url, inventory, .. }) = (&self.reading, &self.server);
+        let SurveyReading { found, at, back, .. } = &self.reading;
+        let ServerLinks { url, inventory, .. } = &self.server;
         let hosts = first_few(back.iter(), HOSTS).join(", ");
         let paragraphs = [
             (self.has_alert && found.state == Health::Unknown && !self.reading.serves)
@@ -322,7 +327,9 @@ mod tests {
     /// The alerts with their seconds, for a reading every ten: `o` is an outage, `d` is degraded, and a dot is healthy.
     /// `O` and a colon are the same under a mute. `u` is unknown, and `s` too, but serves. A space is no reading.
     fn over_time(states: &str) -> Vec<String> {
-        let (mut told, mut last, mut sent) = (Clusters::default(), is(Healthy).reading, Vec::new());
+        let mut told = Clusters::default();
+        let mut last = is(Healthy).reading;
+        let mut sent = Vec::new();
         for (second, letter) in (0..).step_by(10).zip(states.chars()).filter(|pair| pair.1 != ' ') {
             let state = match letter {
                 'o' | 'O' => Outage,

@@ -170,7 +170,9 @@ impl RunbookCheck<'_> {
             return vec![finding(Topic::Invalid, None, why, why.text.clone())];
         }
         let Some(state) = self.complete() else { return Vec::new() };
-        let (mut found, mut blocked, mut dead) = (Vec::new(), Vec::new(), HashSet::new());
+        let mut found = Vec::new();
+        let mut blocked = Vec::new();
+        let mut dead = HashSet::new();
         // after a step that could not be rehearsed, the others lack its results
         let mut is_rehearsed = true;
         for obstacle in state.obstacles() {

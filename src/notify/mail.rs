@@ -136,7 +136,8 @@ impl Mail {
             (Some(user), Some(password)) => Some(Credentials::new(user.value.clone(), context.read(password)?)),
             _ => None,
         };
-        let (mail, address) = (self.compose(message)?, with_port(&self.host, self.port()));
+        let mail = self.compose(message)?;
+        let address = with_port(&self.host, self.port());
         let session = async {
             let mut server = self.connect(tls, login, context).await?;
             let recipients = transfer(&mut server, &mail, &message.reached).await;
@@ -171,7 +172,8 @@ impl Mail {
         context: &ChannelContext,
     ) -> Result<AsyncSmtpConnection, smtp::Error> {
         let (at_once, later) = if self.encryption() == Encryption::Implicit { (tls, None) } else { (None, tls) };
-        let (place, hello) = ((self.host.as_str(), self.port()), self.hello(&context.controller).await);
+        let place = (self.host.as_str(), self.port());
+        let hello = self.hello(&context.controller).await;
         let mut server = AsyncSmtpConnection::connect_tokio1(place, None, &hello, at_once, None).await?;
         if let Some(tls) = later {
             server.starttls(tls, &hello).await?;
@@ -233,7 +235,9 @@ async fn transfer(
     mail: &lettre::Message,
     spared: &[String],
 ) -> Result<Recipients, smtp::Error> {
-    let (envelope, bytes, mut recipients) = (mail.envelope(), mail.formatted(), Recipients::default());
+    let envelope = mail.envelope();
+    let bytes = mail.formatted();
+    let mut recipients = Recipients::default();
     let is_international = |address: &Address| !address.to_string().is_ascii();
     let has_utf8 = envelope.to().iter().chain(envelope.from()).any(is_international);
     let options = [
@@ -281,7 +285,8 @@ fn mailbox(address: &str) -> Result<Mailbox, String> {
 }
 
 fn failure(error: &smtp::Error, address: &str, context: &ChannelContext) -> DeliveryFailure {
-    let (code, text) = (error.status().map(u16::from), error.to_string());
+    let code = error.status().map(u16::from);
+    let text = error.to_string();
     let help = match code {
         Some(530 | 534 | 535) => "; check `user` and `password`, and that the server still accepts passwords",
         Some(550 | 553) => "; check `from` and `to`",

@@ -70,7 +70,9 @@ impl Message {
         text: String,
         at: Timestamp,
     ) -> Self {
-        let (hosts, runbooks, reached) = (Vec::new(), Vec::new(), Vec::new());
+        let hosts = Vec::new();
+        let runbooks = Vec::new();
+        let reached = Vec::new();
         Self {
             key,
             topics,

@@ -89,7 +89,8 @@ impl Notifier {
             served.filter(|served| !served.knows(&round.inventory)).and_then(|inventory| inventory.sources.first());
         let sources = renamed.unwrap_or(&round.inventory).join("\n");
         let first = load(journal, MOVED, &self.key(journal, MOVED, &sources).await?).await?.unwrap_or(sources);
-        let (key, controller) = (self.key(journal, ALERTS, &first).await?, &self.context.controller);
+        let key = self.key(journal, ALERTS, &first).await?;
+        let controller = &self.context.controller;
         if let Some(served) = served {
             for survey in served.to_read(round) {
                 let kind = self.requests_kind(journal).await?;
@@ -126,7 +127,8 @@ impl Notifier {
         inventory: &str,
         lasting: Duration,
     ) -> Result<Vec<RepeatableCheck>, JournalError> {
-        let (key, clock) = (self.key(journal, WAITS, inventory).await?, SystemClock::default());
+        let key = self.key(journal, WAITS, inventory).await?;
+        let clock = SystemClock::default();
         if load::<Waits>(journal, WAITS, &key).await?.unwrap_or_default().ask(clock.now(), lasting).is_empty() {
             return Ok(Vec::new());
         }
@@ -156,7 +158,8 @@ impl Notifier {
             let own: Vec<&WatchedCluster> =
                 all.iter().filter(|one| channel.covers(Some(&one.server.inventory), one.areas())).collect();
             let alone = Self { channels: [(name.clone(), channel.without_limits())].into(), ..self.clone() };
-            let (key, now) = (self.key(journal, CLUSTERS, name).await?, SystemClock::default().now());
+            let key = self.key(journal, CLUSTERS, name).await?;
+            let now = SystemClock::default().now();
             alone
                 .remember_changes(journal, CLUSTERS, &key, Clusters::default(), |told| told.update(&own, &scope, now))
                 .await?;
@@ -198,8 +201,10 @@ impl Notifier {
         runs: &[NotifiedRun],
         since: Timestamp,
     ) -> Result<Vec<Message>, JournalError> {
-        let (key, now) = (self.key(journal, RUNS, "").await?, SystemClock::default().now());
-        let (served, mut runs) = (self.served(journal).await?, runs.to_vec());
+        let key = self.key(journal, RUNS, "").await?;
+        let now = SystemClock::default().now();
+        let served = self.served(journal).await?;
+        let mut runs = runs.to_vec();
         for run in runs.iter_mut().filter(|run| run.page.is_none()) {
             if let Some(served) = &served
                 && let Some(inventory) = served.inventory(&run.row.inventory)
@@ -224,7 +229,8 @@ impl Notifier {
         group: &str,
         warnings: Vec<ActiveWarning>,
     ) -> Result<Vec<Message>, JournalError> {
-        let (key, now) = (self.key(journal, WARNINGS, group).await?, SystemClock::default().now());
+        let key = self.key(journal, WARNINGS, group).await?;
+        let now = SystemClock::default().now();
         let scope = format!("{} {key}", self.context.controller);
         self.remember_changes(journal, WARNINGS, &key, Vec::new(), |open| warning::update(open, &warnings, &scope, now))
             .await
@@ -322,7 +328,8 @@ impl Notifier {
 
     /// Sends a message about refloat itself to every channel, without a journal.
     pub async fn announce(&self, status: MessageStatus, subject: String, text: String) -> Vec<(&str, Delivery)> {
-        let (key, at) = (format!("refloat-{}", Digest::of(&subject).short()), SystemClock::default().now());
+        let key = format!("refloat-{}", Digest::of(&subject).short());
+        let at = SystemClock::default().now();
         let message = Message::new(key, Vec::new(), status, subject, text, at);
         let mut all = Vec::new();
         for (name, channel) in &self.channels {

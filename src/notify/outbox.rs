@@ -84,7 +84,9 @@ impl<'a, T: QueuedMessage> Outbox<'a, T> {
     where
         F: Future<Output = Result<(), DeliveryFailure>>,
     {
-        let (clock, mut delivery, mut refused) = (SystemClock::default(), Delivery::default(), Vec::new());
+        let clock = SystemClock::default();
+        let mut delivery = Delivery::default();
+        let mut refused = Vec::new();
         if self.waiting().await? == 0 {
             return Ok(delivery);
         }
@@ -97,7 +99,8 @@ impl<'a, T: QueuedMessage> Outbox<'a, T> {
                 break;
             }
             let Some(at) = waiting.iter().position(|entry| !refused.contains(entry)) else { break };
-            let (entry, is_newest) = (waiting[at].clone(), at + 1 == waiting.len());
+            let entry = waiting[at].clone();
+            let is_newest = at + 1 == waiting.len();
             let mut message = entry.1.clone();
             // pauses for each of many old messages would delay the new one
             let sent = if refused.is_empty() || is_newest {

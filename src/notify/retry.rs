@@ -64,7 +64,9 @@ async fn with_pauses<T: QueuedMessage, F>(
 where
     F: Future<Output = Result<(), DeliveryFailure>>,
 {
-    let (began, mut pauses, mut waits) = (Instant::now(), pauses.iter().copied(), 0);
+    let began = Instant::now();
+    let mut pauses = pauses.iter().copied();
+    let mut waits = 0;
     loop {
         let Err(failure) = send(message.clone()).await else { return Ok(()) };
         if let DeliveryFailure::Deferred { reached, .. } = &failure {

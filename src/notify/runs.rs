@@ -80,7 +80,9 @@ impl Told {
     }
 
     fn news(&mut self, run: &NotifiedRun, now: Timestamp) -> Vec<Message> {
-        let (row, mut known, mut messages) = (&run.row, Known::of(run), Vec::new());
+        let row = &run.row;
+        let mut known = Known::of(run);
+        let mut messages = Vec::new();
         let before = self.runs.get(row.run.as_str()).cloned();
         let has_ended = match &before {
             Some(before) if before.seq >= row.seq => return messages,
@@ -168,7 +170,8 @@ impl NotifiedRun {
     }
 
     fn duties(&self, now: Timestamp) -> Message {
-        let (run, duties) = (&self.row.run, &self.row.duties);
+        let run = &self.row.run;
+        let duties = &self.row.duties;
         let each = duties.iter().map(|duty| line(&format!("- {}: {}", duty.host, duty.step)));
         let finish = match &self.page {
             Some(page) => format!("Finish it: {page}#duties"),
@@ -275,7 +278,8 @@ mod tests {
             (Settlement::By(repair), "a later run has succeeded"),
             (Settlement::Dismissed, "the failure was dismissed"),
         ] {
-            let (told, failed) = (&mut Told::new(Timestamp(0)), run('a', 5, Verdict::NeedsAttention, &[]));
+            let told = &mut Told::new(Timestamp(0));
+            let failed = run('a', 5, Verdict::NeedsAttention, &[]);
             assert_eq!(news(told, std::slice::from_ref(&failed)), ["Firing needs attention"]);
             assert_eq!(news(told, &[run('b', 6, Verdict::Recovered, &[])]), ["Info recovered"]);
             let settled = [NotifiedRun { settled: Some(how), ..failed }];
@@ -295,7 +299,8 @@ mod tests {
 
     #[test]
     fn end_and_duties_say_how_to_keep_hosts_away() {
-        let (mut owing, advice) = (run('a', 5, Verdict::Recovered, &["x"]), "Block x. ".repeat(20) + "Then fence it.");
+        let mut owing = run('a', 5, Verdict::Recovered, &["x"]);
+        let advice = "Block x. ".repeat(20) + "Then fence it.";
         owing.row.keep_away = Some(advice.clone());
         assert!(!owing.end(false, NOW).text.contains("Block x."), "an author's output stays out");
         owing.row.inspects = true;
@@ -310,7 +315,8 @@ mod tests {
 
     #[test]
     fn old_runs_are_forgotten_silently() {
-        let (told, runs) = (&mut Told::new(Timestamp(0)), [run('a', 5, Verdict::Failed, &[])]);
+        let told = &mut Told::new(Timestamp(0));
+        let runs = [run('a', 5, Verdict::Failed, &[])];
         assert_eq!(news(told, &runs).len(), 1);
         for _ in 0..2 {
             assert!(told.update(&runs, Timestamp(40 * 86_400_000)).is_empty() && told.runs.is_empty());

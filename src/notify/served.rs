@@ -116,7 +116,8 @@ pub(super) fn findings(
     served: Option<&ServedInventory>,
     readings: &[SurveyReading],
 ) -> Vec<Finding> {
-    let (mut all, read): (_, Vec<_>) = (round.findings(), round.checks.iter().filter_map(stored).collect());
+    let mut all = round.findings();
+    let read: Vec<_> = round.checks.iter().filter_map(stored).collect();
     let ServedInventory { mut sources, mut surveys, muted, .. } = served.cloned().unwrap_or_default();
     sources.push(round.inventory.clone());
     // a server may not know of the first reading of its own check yet

@@ -83,7 +83,8 @@ impl NotifySettings {
 
     /// The usable channels, and the names of those with a mistake. A channel with a wrong recipient is in both.
     pub(super) fn channels(&self) -> (IndexMap<String, Channel>, Vec<String>) {
-        let (mut usable, mut invalid) = (IndexMap::new(), Vec::new());
+        let mut usable = IndexMap::new();
+        let mut invalid = Vec::new();
         for (name, tree) in self.0.entries() {
             let diags = Diagnostics::new();
             let channel = text::decode::<Channel>(tree, &diags);

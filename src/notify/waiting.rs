@@ -32,7 +32,8 @@ impl Waiting<'_> {
         let told: HashSet<_> = told.iter().map(|old| old.identity()).collect();
         let mut new: Vec<&mut Finding> =
             found.iter_mut().filter(|one| one.leads && !told.contains(&one.identity())).collect();
-        let (checks, mut waiting) = (self.repeatable(round), HashSet::new());
+        let checks = self.repeatable(round);
+        let mut waiting = HashSet::new();
         for Repeatable { id, repeat, at } in &checks {
             let own = || new.iter().filter(|one| one.check == *id);
             let can_wait = own().next().is_some() && own().all(|one| one.topic != Topic::Outage || one.is_doubted);
@@ -83,7 +84,8 @@ impl Waiting<'_> {
 impl Repeatable {
     /// A terminal may have given options that the server lacks: a limit, a secret, or what has made its files invalid.
     fn of(check: &RunbookCheck<'_>, round: &CheckRound<'_>) -> Option<Self> {
-        let (mut params, mut at) = (BTreeMap::new(), round.at);
+        let mut params = BTreeMap::new();
+        let mut at = round.at;
         let mut is_plain = false;
         if check.result.is_ok() {
             let state = check.complete()?;

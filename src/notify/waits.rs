@@ -123,7 +123,8 @@ mod tests {
 
     /// The second at which a failure is told. Alerts start checks at the `first` seconds, and the server repeats them.
     fn told(first: &[i64], fails: impl Fn(i64) -> bool, is_running: impl Fn(i64) -> bool) -> Option<i64> {
-        let (mut waits, check) = (Waits::default(), check("db/fix"));
+        let mut waits = Waits::default();
+        let check = check("db/fix");
         (0..1_000).filter(|second| is_running(*second)).find(|second| {
             if !first.contains(second) && waits.ask(at(*second), FOR).is_empty() {
                 return false;

@@ -31,7 +31,8 @@ pub(super) fn update(open: &mut Vec<Message>, warnings: &[ActiveWarning], scope:
     };
     let gone = open.extract_if(.., |told| !warnings.iter().any(|warning| lasts(told, warning)));
     let resolved = |told: Message| {
-        let (subject, text) = (format!("Resolved: {}", told.subject), "This is no longer so.".to_owned());
+        let subject = format!("Resolved: {}", told.subject);
+        let text = "This is no longer so.".to_owned();
         Message { status: MessageStatus::Resolved, subject, text, at, ..told }
     };
     let mut messages: Vec<Message> = gone.map(resolved).collect();
@@ -69,7 +70,8 @@ mod tests {
 
     #[test]
     fn pending_warning_opens_and_closes_nothing() {
-        let (mut open, pending) = (Vec::new(), ActiveWarning { is_pending: true, ..warning("a", &[]) });
+        let mut open = Vec::new();
+        let pending = ActiveWarning { is_pending: true, ..warning("a", &[]) };
         let sent =
             [pending.clone(), warning("a", &[]), pending].map(|one| update(&mut open, &[one], "", Timestamp(0)).len());
         assert_eq!(sent, [0, 1, 0]);
@@ -78,7 +80,8 @@ mod tests {
     #[test]
     fn controllers_share_a_warning() {
         let warnings = [warning("a", &[])];
-        let (mut open, at) = (Vec::new(), Timestamp(0));
+        let mut open = Vec::new();
+        let at = Timestamp(0);
         let firing = update(&mut open, &warnings, "one", at).remove(0);
         assert!(update(&mut open, &warnings, "other", at).is_empty());
         let resolved = update(&mut open, &[], "other", at).remove(0);

@@ -99,7 +99,8 @@ impl Walk<'_> {
     }
 
     fn step(&mut self, step: &Step, targets: &dyn TargetResolver<'_>) {
-        let (changes, stage) = (step.changes_hosts(), self.stages.get(step.path.as_str()).copied());
+        let changes = step.changes_hosts();
+        let stage = self.stages.get(step.path.as_str()).copied();
         let on = step.flow.run_on.as_ref().or(step.hosts.as_ref());
         let idle = on.and_then(|on| targets.hosts(on)).is_some_and(|hosts| hosts.is_empty());
         if let Some(on) = on

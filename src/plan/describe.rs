@@ -94,7 +94,8 @@ fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
     let from = param.from.as_ref().map_or("", |_| ", or read from its `from`");
     let about = param.description.as_ref().map(|about| format!(". {}", about.trim())).unwrap_or_default();
     let example = param.example.as_ref().map(|example| format!(". For example `{example}`")).unwrap_or_default();
-    let (min, max) = (bound("at least", limits.min), bound("at most", limits.max));
+    let min = bound("at least", limits.min);
+    let max = bound("at most", limits.max);
     format!("{kind}{of}{min}{max}; {default}{env}{from}{about}{example}")
 }
 

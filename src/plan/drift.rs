@@ -41,7 +41,8 @@ pub fn drift(plan: &Plan, now: CurrentSources<'_>, sources: &Sources) -> Vec<Dri
     let hosts = now.inventory.map(|inventory| changed_hosts(plan, &then, inventory)).unwrap_or_default();
     let (old, new): (Texts, Texts) =
         hosts.into_iter().map(|(what, old, new)| ((what.clone(), old), (what, new))).unzip();
-    let (before, after) = (stored(&then, old), current(plan, &then, now, new, sources));
+    let before = stored(&then, old);
+    let after = current(plan, &then, now, new, sources);
     let both = before.iter().filter_map(|(what, old)| {
         let new = after.get(what)?;
         (old != new).then(|| Drift { what: what.clone(), lines: shown(old, new) })

@@ -188,7 +188,8 @@ impl<'a> Walk<'a> {
     /// Collects the hosts that a part may touch, resolving names in its namespace.
     fn part(&mut self, step: &Step, uses: &UseStep) {
         let Some(book) = &uses.book else { return };
-        let (mut targets, mut open) = (IndexMap::new(), HashSet::new());
+        let mut targets = IndexMap::new();
+        let mut open = HashSet::new();
         for (name, param) in book.params.iter().filter(|(_, param)| param.limits.kind.value.is_target()) {
             let given = uses.params.get(name).and_then(|argument| argument.hosts.clone());
             if let Some(selector) = given.or_else(|| default_hosts(param)) {

@@ -316,7 +316,8 @@ impl<'a> Walk<'a, '_> {
         if self.scope.target(&pick.name.value).is_some_and(|known| known.is_ok()) {
             return;
         }
-        let (name, hosts) = (self.scope.qualified(&pick.name.value), self.resolve(&pick.from));
+        let name = self.scope.qualified(&pick.name.value);
+        let hosts = self.resolve(&pick.from);
         self.scope.pick(&pick.name.value, hosts.iter().map(|host| host.as_str().into()).collect());
         // if the candidates are themselves guessed, a share of them may be zero hosts
         let fewest = if self.is_guessed(&pick.from) { 0 } else { hosts.len() };

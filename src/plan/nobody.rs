@@ -111,7 +111,8 @@ impl RunScope {
 
     /// The same for a step: a guard, or a group or part that only asks. A `wait` for a change on the same hosts needs none.
     pub fn unasked(&self, step: &Step) -> Option<String> {
-        let (hosts, inside) = (step.hosts.as_ref()?, step.and_inside());
+        let hosts = step.hosts.as_ref()?;
+        let inside = step.and_inside();
         let why = self.nobody(hosts)?;
         let asks = inside.iter().any(|one| !one.own_guards().is_empty());
         let has_change =

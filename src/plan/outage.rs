@@ -269,7 +269,8 @@ impl<'a> Walk<'a, '_> {
 
     /// Keeps the steady outputs of a step, and computes those of a `set` that was skipped today.
     fn learn(&self, step: &Step, host: Option<&str>, is_certain: bool) {
-        let (id, place) = (&step.id.value, host.unwrap_or_default());
+        let id = &step.id.value;
+        let place = host.unwrap_or_default();
         match &step.body {
             StepBody::Gather(probes) => {
                 self.steady.foresee(id, place);

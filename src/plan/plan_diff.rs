@@ -31,7 +31,8 @@ const OF_A_BOOK: [&str; 5] = ["risk", "lock", "defaults", "on_failure", "outputs
 pub fn differences(then: &Arc<Plan>, now: &Arc<Plan>) -> Vec<Drift> {
     let redactor = then.redactor();
     now.register_secrets(&redactor);
-    let (before, after) = (Effects::of(then), Effects::of(now));
+    let before = Effects::of(then);
+    let after = Effects::of(now);
     // added and removed hosts show up in the targets and steps
     let reached = before.reached.keys().filter(|name| after.reached.contains_key(*name));
     let mut all: Vec<Drift> = reached.filter_map(|name| differ(name, &before.reached, &after.reached)).collect();
@@ -41,7 +42,8 @@ pub fn differences(then: &Arc<Plan>, now: &Arc<Plan>) -> Vec<Drift> {
         let both = of.done.keys().filter(|name| other.done.contains_key(*name));
         both.cloned().collect::<Vec<_>>().join("\n")
     };
-    let (old, new) = (order(&before, &after), order(&after, &before));
+    let old = order(&before, &after);
+    let new = order(&after, &before);
     if old != new {
         all.push(Drift { what: "the order".to_owned(), lines: shown(&old, &new) });
     }
@@ -53,7 +55,8 @@ pub fn differences(then: &Arc<Plan>, now: &Arc<Plan>) -> Vec<Drift> {
 type Lines = IndexMap<String, String>;
 
 fn differ(name: &String, before: &Lines, after: &Lines) -> Option<Drift> {
-    let (old, new) = (before.get(name), after.get(name));
+    let old = before.get(name);
+    let new = after.get(name);
     let gone = match (old, new) {
         (Some(_), None) => " (it is gone)",
         (None, Some(_)) => " (it is new)",

@@ -122,7 +122,8 @@ impl PlanFile {
 fn variables(runbook: &Runbook) -> Vec<&str> {
     let params = runbook.books().flat_map(|book| book.params.values().map(|p| (&p.limits, &p.env, &p.from)));
     let vars = runbook.books().flat_map(|book| book.vars.values().map(|v| (&v.limits, &v.env, &v.from)));
-    let (mut open, mut secret) = (Vec::new(), Vec::new());
+    let mut open = Vec::new();
+    let mut secret = Vec::new();
     for (limits, env, from) in params.chain(vars) {
         let into = if limits.kind.value == ValueType::Secret { &mut secret } else { &mut open };
         into.extend(env.as_deref());

@@ -35,7 +35,8 @@ pub fn preview_at(gate: &AtGate<'_>, scope: &RunScope, redactor: &Redactor) -> V
 }
 
 fn all_steps(mut scope: RunScope, gate: Option<&AtGate<'_>>, is_review: bool, redactor: &Redactor) -> Vec<StepView> {
-    let (plan, mut steps) = (Arc::clone(scope.plan()), Vec::new());
+    let plan = Arc::clone(scope.plan());
+    let mut steps = Vec::new();
     let around = Around { number: "", perhaps: false, each: &[None], without: &[], gate, is_review };
     walk(&plan.runbook.steps, 1, around, &mut scope, &mut steps);
     let clean = |text: &mut String| *text = redactor.redact(std::mem::take(text)).to_string();
@@ -318,7 +319,8 @@ fn row(step: &Step, host: Option<&str>, around: Around<'_>, scope: &RunScope) ->
         user(step, &Placement { subject: host.to_owned(), executor }, scope)
     });
     if let (StepBody::Action(action), Some(_)) = (&step.body, around.gate) {
-        let (what, sends) = (in_full(&**action, step, host, scope), sent_along(&**action, step, host, scope));
+        let what = in_full(&**action, step, host, scope);
+        let sends = sent_along(&**action, step, host, scope);
         return HostView { user, sends, ..on(host, what, false) };
     }
     if let (StepBody::Action(action), true) = (&step.body, around.is_review) {

@@ -30,13 +30,17 @@ struct NestedStep<'a> {
 
 /// `views` are those of a description or a preview. A step that they lack is skipped.
 pub fn procedure(book: &Runbook, files: &ScriptFiles, views: &[StepView]) -> ProcedureView {
-    let (titles, steps) = (book.stages(), nested(book, views));
+    let titles = book.stages();
+    let steps = nested(book, views);
     let forks = ways::forks(&steps);
     let mut whole = ProcedureView::default();
-    let (mut refusals, mut late_refusals) = (IndexMap::<Option<&str>, Vec<ListedReason>>::new(), Vec::new());
-    let (mut last_change, mut has_changed) = (None, false);
+    let mut refusals = IndexMap::<Option<&str>, Vec<ListedReason>>::new();
+    let mut late_refusals = Vec::new();
+    let mut last_change = None;
+    let mut has_changed = false;
     for nested in &steps {
-        let (step, title) = (nested.step, titles.get(nested.step.path.as_str()).copied());
+        let step = nested.step;
+        let title = titles.get(nested.step.path.as_str()).copied();
         let way = ways::way_of(nested, &forks);
         let changes = changes::changes(nested, script_comment(book, step, files).as_deref(), last_change, way);
         let mut found = StageView {
@@ -75,7 +79,8 @@ fn nested<'a>(book: &'a Runbook, views: &'a [StepView]) -> Vec<NestedStep<'a>> {
     let views: HashMap<&str, &StepView> = views.iter().map(|view| (view.step.as_str(), view)).collect();
     let is_skipped =
         |view: &StepView| !view.hosts.is_empty() && view.hosts.iter().all(|row| row.state == HostState::Skipped);
-    let (mut all, mut around) = (Vec::new(), Vec::<&Step>::new());
+    let mut all = Vec::new();
+    let mut around = Vec::<&Step>::new();
     for step in book.all_steps() {
         around.retain(|group| group.encloses(&step.path));
         let used = around.iter().rev().find_map(|outer| match &outer.body {

@@ -232,7 +232,8 @@ pub(super) fn sketch_of(brief: &str, action: &dyn Action, step: &Step, scope: Op
 
 /// Like [`sketch`], but a command is exactly as the host gets it.
 pub(super) fn for_review(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
-    let (view, placement) = (HostValues::new(scope, host, None), host.map(|host| first_placement(step, host, scope)));
+    let view = HostValues::new(scope, host, None);
+    let placement = host.map(|host| first_placement(step, host, scope));
     match action
         .invoked()
         .map(|_| ready(action, step, placement.as_ref(), &StepLogin::default(), scope, PlaceholderPolicy::Anywhere))

@@ -104,7 +104,8 @@ pub(super) fn hosts(selector: &Selector, scope: &RunScope) -> String {
 type Reads = Result<IndexSet<String>, IndexSet<String>>;
 
 fn read(references: &[Reference], each: Option<&Expr>, view: &HostValues<'_>) -> Reads {
-    let (mut known, mut open) = (IndexSet::new(), false);
+    let mut known = IndexSet::new();
+    let mut open = false;
     for reference in references {
         let root = reference.path.first().map_or("", String::as_str);
         // skip an element of a list that is itself referenced

@@ -281,7 +281,8 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
 "#;
 
     fn planned() -> Plan {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = sources.add("keep.yaml", RUNBOOK);
         let runbook = runbook::parse(source, &sources, &diags).expect("a runbook");
         let inventory = sources.add("inventory.yaml", INVENTORY);
@@ -303,7 +304,8 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
     }
 
     fn again(bytes: &[u8], env: &dyn Fn(&str) -> Option<String>) -> Result<Plan, Vec<Diagnostic>> {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let given = OperatorInputs { params: &[], written: None, limit: None, dry: false, env, secrets: &|_| Ok(None) };
         let plan = restore(bytes, Digest::of("plan"), &given, &mut sources, &diags);
         plan.ok_or_else(|| diags.into_sorted())

@@ -56,7 +56,8 @@ impl StoredHost {
     }
 
     pub(super) fn only_named(host: &Host) -> Self {
-        let (address, groups) = (host.name.to_string(), host.groups.clone());
+        let address = host.name.to_string();
+        let groups = host.groups.clone();
         let (connect, vars, shared) = Default::default();
         Self { address, user: None, port: None, connect, groups, vars, shared, only_named: true }
     }

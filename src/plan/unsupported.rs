@@ -13,7 +13,8 @@ const UNSUPPORTED: &str = "inventory-unsupported";
 
 /// Reports the problems with connecting to these hosts in one run.
 pub fn connections<'a>(hosts: impl Iterator<Item = &'a Host>) -> Vec<Diagnostic> {
-    let (mut found, mut machines) = (Vec::new(), HashMap::new());
+    let mut found = Vec::new();
+    let mut machines = HashMap::new();
     for host in hosts {
         let Host { name, details, .. } = host;
         found.extend(details.unusable.iter().map(|why| {
@@ -45,7 +46,8 @@ pub fn vars<'a>(
 /// Why a var is unusable on a host. One that still awaits decryption is not judged.
 pub(super) fn var(host: &Host, var: &Var, is_built_in: bool, is_given: bool) -> Option<Diagnostic> {
     const AS_SECRET: &str = "declare it with `type: secret`";
-    let (name, is_secret) = (&var.name.value, var.limits.kind.value == ValueType::Secret);
+    let name = &var.name.value;
+    let is_secret = var.limits.kind.value == ValueType::Secret;
     let cannot = |span, why: &str| {
         Diagnostic::error(UNSUPPORTED, span, format!("cannot use `{name}` of `{}`: {why}", host.name))
     };
@@ -73,7 +75,8 @@ pub(super) fn var(host: &Host, var: &Var, is_built_in: bool, is_given: bool) -> 
             "add a second inventory (-i FILE) with `groups: {{ settled: {{ hosts: \"*\", vars: {{ {name}: VALUE }} }} }}`"
         )
     };
-    let (written, is_encrypted) = (found.written.span, found.vault == InVault::Yes);
+    let written = found.written.span;
+    let is_encrypted = found.vault == InVault::Yes;
     match &found.value {
         Ok(_) if found.is_secret() && is_secret => None,
         Ok(value) if is_encrypted => Some(

@@ -158,7 +158,8 @@ impl Scope for HostValues<'_> {
     }
 
     fn composed(&self, path: &[String]) -> Option<RenderedText> {
-        let (key, scope) = (path.join("."), self.scope);
+        let key = path.join(".");
+        let scope = self.scope;
         let reader = Reader { host: "", name: &key, around: self.reader };
         if std::iter::successors(self.reader, |reader| reader.around).any(|other| other.name == key) {
             return None;
@@ -173,7 +174,8 @@ impl Scope for HostValues<'_> {
             [root, name] if root == "vars" => {
                 let written =
                     scope.plan().inventory.host_or_controller(self.host?).and_then(|host| host.vars.value(name));
-                let (written, var) = (written.map(|tree| VarValue::new(&tree)), scope.book().vars.get(name)?);
+                let written = written.map(|tree| VarValue::new(&tree));
+                let var = scope.book().vars.get(name)?;
                 let VarValue::Data(data) = written.as_ref().or(var.default.as_ref().map(|default| &default.value))?
                 else {
                     return None;

@@ -25,7 +25,8 @@ pub struct CatalogEntry {
 impl CatalogEntry {
     /// Reads a file, without its findings.
     pub fn read(file: PathBuf) -> Self {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = super::runbook::read(&file, &mut sources, &diags);
         let book =
             source.and_then(|source| runbook::parse_head(source, &mut super::runbook::part, &mut sources, &diags));

@@ -47,7 +47,8 @@ impl Hooks {
         if !content.to_lowercase().contains("hook") {
             return None;
         }
-        let (source, syntax) = (sources.add(file.display().to_string(), content.as_str()), Diagnostics::new());
+        let source = sources.add(file.display().to_string(), content.as_str());
+        let syntax = Diagnostics::new();
         let tree = if syntax.has_errors() { None } else { text::parse(source, &content, &syntax) };
         let Some(tree) = tree else {
             if content.lines().any(|line| line.trim_start_matches([' ', '"', '\'', '{']).starts_with(KEY)) {
@@ -164,7 +165,8 @@ impl Used<'_> {
     }
 
     fn step(&self, name: &Sp<String>, hook: &Hook, hosts: Option<&Tree>) -> Tree {
-        let (name, span) = (name.value.as_str(), self.name.span);
+        let name = name.value.as_str();
+        let span = self.name.span;
         let stage = match self.moment {
             HookMoment::Pause => format!("Hook {name}: pause before the first change"),
             HookMoment::Proof => format!("Hook {name}: verification"),
@@ -291,7 +293,8 @@ fn known_runbooks() -> IndexMap<String, PathBuf> {
 /// Reports the mistakes in the hooks of a settings file. Those of the project are also tried on each of their recoveries.
 pub fn check_hooks(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
     // the reader of the whole file reports its syntax
-    let (own, is_ours) = (Diagnostics::new(), config().is_some_and(|ours| is_same(&ours, file)));
+    let own = Diagnostics::new();
+    let is_ours = config().is_some_and(|ours| is_same(&ours, file));
     let hooks = Hooks::read(file.to_owned(), sources, &own);
     if let Some(hooks) = &hooks {
         hooks.check_patterns(None, &own);

@@ -73,7 +73,8 @@ fn files_in(library: &Path, wanted: &dyn Fn(&Path) -> bool) -> Vec<PathBuf> {
 
 /// The files of the folder `runbooks` and those of the libraries, if their names are `wanted`. A library may lie in that folder.
 pub(super) fn own_and_shared(wanted: &dyn Fn(&Path) -> bool) -> (Vec<PathBuf>, Vec<PathBuf>) {
-    let (libraries, mut own) = (libraries(), Vec::new());
+    let libraries = libraries();
+    let mut own = Vec::new();
     walk(&runbooks_folder(), &mut own);
     let folders: Vec<PathBuf> = libraries.iter().map(|library| real(library)).collect();
     own.retain(|file| wanted(file) && !folders.iter().any(|folder| real(file).starts_with(folder)));

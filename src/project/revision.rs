@@ -14,7 +14,8 @@ const LARGEST: u64 = 4 << 20;
 
 /// The files of a runbook and of all that it uses, and those of its hooks. The parts of a built-in runbook do not change.
 pub fn used_files(runbook: &Path) -> Vec<PathBuf> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let mut files = vec![runbook.to_owned()];
     let source = if built_in::is_below(runbook) { None } else { read(runbook, &mut sources, &diags) };
     if let Some(mut book) = source.and_then(|source| parse(source, &mut sources, &diags)) {

@@ -128,7 +128,8 @@ fn finder(
 
 /// The files of a runbook: itself, what it includes and its templates, without the runbooks that it uses.
 pub fn own_files(path: &Path) -> Vec<PathBuf> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let mut files = vec![path.to_owned()];
     let source = read(path, &mut sources, &diags);
     if let Some(book) = source.and_then(|source| parse(source, &mut sources, &diags)) {

@@ -149,7 +149,8 @@ fn cell(value: &Value) -> Json {
 
 /// The surveys that these runbooks name, each once, and warnings about the runbooks that cannot take part.
 pub fn surveys(runbooks: Vec<CatalogEntry>) -> (Vec<Survey>, Vec<String>) {
-    let (mut all, mut warnings) = (IndexMap::<(String, Option<String>), Survey>::new(), Vec::new());
+    let mut all = IndexMap::<(String, Option<String>), Survey>::new();
+    let mut warnings = Vec::new();
     for CatalogEntry { file, book } in runbooks {
         let Some(book) = book else {
             warnings.push(format!("{0} is invalid; for details: refloat validate {0}", file.display()));

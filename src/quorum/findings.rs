@@ -180,7 +180,8 @@ impl<'a> View<'a> {
             let outage = format!("No server knows a leader, so {product} takes no writes.");
             let holders = self.those(|server| server.is_read() && self.is_voter(server)).len();
             return if self.best.is_some() && holders < majority {
-                let (voters, their) = (plural(majority, "voter"), if holders == 1 { "its" } else { "their" });
+                let voters = plural(majority, "voter");
+                let their = if holders == 1 { "its" } else { "their" };
                 format!("{outage} An election needs {voters}, and {holders} can be reached with {their} data.")
             } else {
                 outage
@@ -237,7 +238,9 @@ impl<'a> View<'a> {
     }
 
     pub fn table(&self) -> Vec<SurveyRow> {
-        let (cut, hub, diverged) = (self.cut(), self.hub(), self.diverged());
+        let cut = self.cut();
+        let hub = self.hub();
+        let diverged = self.diverged();
         let why = |server: &ServerReading| match (&server.why, hub, self.entry(server)) {
             _ if !server.is_reachable() => String::new(),
             (Some(why), ..) => why.clone(),

@@ -56,7 +56,8 @@ impl View<'_> {
 
     /// Adds the log that the survivor gives up to the losses of its forced quorum.
     pub fn giving_up_log(&self, survivor: &ServerReading, mut way: QuorumWay) -> QuorumWay {
-        let (server, index) = (survivor.name.clone(), survivor.log.index.unwrap_or(0));
+        let server = survivor.name.clone();
+        let index = survivor.log.index.unwrap_or(0);
         // a snapshot has no entries that would show another copy to be a part of it
         way.backup = names(&self.those(|server| server.is_reachable() && server.kind() != LogKind::Empty));
         for hosts in [&mut way.loses, &mut way.gives_up] {

@@ -341,7 +341,8 @@ impl ServerReading {
 
     /// Whether both have the same configuration. Servers that bootstrap together list it in different orders.
     pub(super) fn has_members_of(&self, other: &Self) -> bool {
-        let (own, theirs) = (&self.log.servers, &other.log.servers);
+        let own = &self.log.servers;
+        let theirs = &other.log.servers;
         own.len() == theirs.len() && own.iter().all(|member| theirs.contains(member))
     }
 

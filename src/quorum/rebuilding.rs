@@ -67,7 +67,8 @@ pub fn copies(
     RebuildInput { listed, with_database, left_out }: &RebuildInput,
 ) -> RankedCopies {
     let view = View::new(cluster);
-    let (ahead, leads) = (view.ahead(), view.commits());
+    let ahead = view.ahead();
+    let leads = view.commits();
     let serves = |server: &ServerReading| server.serves == Some(ServingState::Ok);
     let is_copy = |server: &ServerReading| server.log.state == Some(LogKind::Read);
     // beside a leader, the log of a running server grows while it is read

@@ -201,7 +201,8 @@ impl<'a> View<'a> {
                 first.push(voter);
             }
         }
-        let (mut stop, mut later) = (Vec::new(), Vec::new());
+        let mut stop = Vec::new();
+        let mut later = Vec::new();
         for other in others {
             if first.contains(&other) {
                 continue;
@@ -268,7 +269,8 @@ impl<'a> View<'a> {
             Some(ways) if ways.readdress.hosts.is_empty() || !takes_members => return ways,
             ways => ways.unwrap_or_default().readdress,
         };
-        let (cut, ahead) = (self.cut(), self.ahead());
+        let cut = self.cut();
+        let ahead = self.ahead();
         let apart = self.those(|server| {
             !self.led.contains(&server) && (server.runs() || self.is_alive(server) && self.entry(server).is_none())
         });
@@ -280,7 +282,10 @@ impl<'a> View<'a> {
             running.iter().any(|candidate| may_win(candidate, &running))
                 || apart.iter().any(is_unknown) && running.len() >= majority(self.servers.len())
         };
-        let (mut first, mut later, mut join, mut replace) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut first = Vec::new();
+        let mut later = Vec::new();
+        let mut join = Vec::new();
+        let mut replace = Vec::new();
         for server in self.those(|server| {
             self.is_available(server) && ![&self.led, &cut, &ahead].iter().any(|set| set.contains(&server))
         }) {
@@ -329,7 +334,8 @@ impl<'a> View<'a> {
         let dead =
             self.those(|server| !server.is_reachable() && !self.is_alive(server) && self.entry(server).is_some());
         let remove = QuorumWay::new(&[], &dead, &[]);
-        let (join, replace) = (way(&[], &join), way(&[], &replace));
+        let join = way(&[], &join);
+        let replace = way(&[], &replace);
         MildWays { start, readdress, join, replace, remove, ..MildWays::default() }
     }
 }

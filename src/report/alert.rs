@@ -45,7 +45,8 @@ pub fn coverage_text(coverage: &AlertCoverage, look: TerminalStyle) -> String {
     for misfit in misfits {
         lines.push(look.marked(StatusMark::Bad, &escape(&format!("{}: {}", misfit.runbook, misfit.reason))));
     }
-    let (covered, all) = (alerts - without_runbook.len(), count(*alerts, "alert"));
+    let covered = alerts - without_runbook.len();
+    let all = count(*alerts, "alert");
     let verdict =
         if misfits.is_empty() { "Every runbook fits its rules." } else { "Some runbooks do not fit their rules." };
     lines.push(format!("{covered} of {all} with a runbook. {verdict}"));

@@ -32,8 +32,8 @@ pub fn copies_text(all: &[KeptCopies], look: TerminalStyle) -> String {
 fn table(copies: &[KeptCopy], look: TerminalStyle) -> Vec<String> {
     let or_dash = |text: Option<String>| text.unwrap_or("-".to_owned());
     let cells = |KeptCopy { host, path, date, size_bytes, index, lsn, run, may_have_writes, followed }: &KeptCopy| {
-        let (size, index) =
-            (or_dash(size_bytes.map(bytes)), or_dash(index.map(|index| index.to_string()).or(lsn.clone())));
+        let size = or_dash(size_bytes.map(bytes));
+        let index = or_dash(index.map(|index| index.to_string()).or(lsn.clone()));
         let writes = match may_have_writes {
             _ if *followed => "followed",
             Some(false) => "no",

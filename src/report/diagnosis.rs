@@ -132,7 +132,8 @@ fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, lo
         None => vec!["  Loses nothing.".to_owned()],
     });
     if let Some(FailedRun { run, age_seconds, why, had_other_params }) = &one.failed {
-        let (lead, minutes) = (format!("  {} ", look.symbol(StatusMark::Bad)), age_seconds.div_ceil(60).max(1));
+        let lead = format!("  {} ", look.symbol(StatusMark::Bad));
+        let minutes = age_seconds.div_ceil(60).max(1);
         let (subject, advice) =
             if *had_other_params { ("With other params, this", "") } else { ("This", "Mend that first. ") };
         lines.extend(paragraph(&lead, 4, &format!("{subject} failed {minutes} min ago: {why}"), look));
@@ -196,7 +197,9 @@ fn duty(duties: &[DutyView], layout: Layout, look: TerminalStyle) -> Vec<String>
 
 fn open_run(open: &OpenRun, look: TerminalStyle) -> Vec<String> {
     let list = |hosts: &[String]| names(&hosts.iter().map(String::as_str).collect::<Vec<_>>());
-    let (run, hosts, what) = (&open.run, list(&open.hosts), open.runbook.as_deref().unwrap_or("A run"));
+    let run = &open.run;
+    let hosts = list(&open.hosts);
+    let what = open.runbook.as_deref().unwrap_or("A run");
     let whose = if open.owner.is_empty() { what.to_owned() } else { format!("{what} of {}", open.owner) };
     let mut text = vec![match (&open.closed, open.age_seconds) {
         (Some(why), _) if open.stopped => format!("{whose} is over: {why}."),
@@ -250,7 +253,8 @@ fn owed(duties: &[&DutyView], layout: Layout, look: TerminalStyle) -> Vec<String
     }
     let hosts: IndexSet<&str> = duties.iter().map(|duty| duty.host.as_str()).collect();
     let steps: IndexSet<&str> = duties.iter().map(|duty| duty.step.as_str()).collect();
-    let (pending, hosts) = (PendingDuties::of(duties.iter().map(|duty| &duty.step)), names(&Vec::from_iter(hosts)));
+    let pending = PendingDuties::of(duties.iter().map(|duty| &duty.step));
+    let hosts = names(&Vec::from_iter(hosts));
     let text = match pending {
         PendingDuties::Fences(_) => format!("{hosts}, given up by an earlier run"),
         PendingDuties::Work => format!("{} on {hosts}, left by an earlier run", names(&Vec::from_iter(steps))),

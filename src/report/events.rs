@@ -19,7 +19,8 @@ struct Words(EventView);
 
 impl Words {
     fn new(mark: StatusMark, step: &str, host: &str, what: impl Into<String>) -> Self {
-        let (step, host) = (step.to_owned(), host.to_owned());
+        let step = step.to_owned();
+        let host = host.to_owned();
         Self(EventView {
             at: Timestamp::default(),
             mark,

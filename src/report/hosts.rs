@@ -51,7 +51,8 @@ pub(super) fn path(row: &HostView) -> &str {
 
 /// The rows that have neither a unit nor a forecast: duties, guards, gates, and steps that never started.
 pub(super) fn without_units(state: &RunState) -> Vec<HostView> {
-    let (groups, index) = (groups(state), Index::of(state));
+    let groups = groups(state);
+    let index = Index::of(state);
     // every paused host has a duty for a while
     let counts = |duty: &&Duty| !(duty.is_pause() && duty.state() == "done");
     let mut rows: Vec<HostView> = state.duties().iter().filter(counts).map(of_duty).collect();
@@ -112,7 +113,9 @@ fn order<'a>(steps: impl Iterator<Item = &'a str>) -> HashMap<&'a str, usize> {
 }
 
 fn row(step: &str, host: &str, state: HostState, what: &str) -> HostView {
-    let (step, host, what) = (step.to_owned(), Some(host.to_owned()), what.to_owned());
+    let step = step.to_owned();
+    let host = Some(host.to_owned());
+    let what = what.to_owned();
     HostView { step, host, state, mark: state.mark(), what, ..HostView::default() }
 }
 
@@ -134,7 +137,8 @@ pub(super) fn work(unit: &UnitState) -> String {
 }
 
 pub(super) fn of_unit(unit: &UnitState) -> HostView {
-    let (of, mut what) = (&unit.start.unit, work(unit));
+    let of = &unit.start.unit;
+    let mut what = work(unit);
     let Some(end) = &unit.end else {
         let what = format!("{what} (started {})", time_of_day(unit.started));
         return row(&unit_step(of), of.host(), HostState::MayHaveRun, &what);

@@ -36,7 +36,8 @@ enum Case {
 
 /// The cases by name. A run that did not end well has at least one failing case.
 fn cases(view: &RunView) -> Vec<(String, Case)> {
-    let (mut cases, check) = (Vec::new(), view.kind == RunKind::Check);
+    let mut cases = Vec::new();
+    let check = view.kind == RunKind::Check;
     for step in &view.steps {
         for result in step
             .results

@@ -54,7 +54,8 @@ impl<W: Write> LiveReporter<W> {
         verbosity: Verbosity,
         activity: watch::Receiver<RunActivity>,
     ) -> Self {
-        let (history, summary) = (History::new(verbosity), Summary::new(verbosity));
+        let history = History::new(verbosity);
+        let summary = Summary::new(verbosity);
         Self { out, look: Box::new(look), activity, history, summary, panel: Vec::new(), asking: false }
     }
 

@@ -95,7 +95,8 @@ async fn read_output(
     fits: bool,
 ) -> Result<OutputView, JournalError> {
     let UnitOutput { blob, omitted, .. } = output;
-    let (tail, bytes) = (output.tail.to_string(), blob.len + omitted);
+    let tail = output.tail.to_string();
+    let bytes = blob.len + omitted;
     if blob.file != "output" {
         return Ok(OutputView { stream: "download", bytes, text: tail, note: None });
     }
@@ -120,7 +121,8 @@ fn both_ends(text: &str) -> String {
     if text.len() <= ONE_OUTPUT {
         return text.to_owned();
     }
-    let (head, tail) = (text.floor_char_boundary(ONE_OUTPUT / 2), text.ceil_char_boundary(text.len() - ONE_OUTPUT / 2));
+    let head = text.floor_char_boundary(ONE_OUTPUT / 2);
+    let tail = text.ceil_char_boundary(text.len() - ONE_OUTPUT / 2);
     format!("{}\n[…]\n{}", &text[..head], &text[tail..])
 }
 

@@ -111,13 +111,16 @@ impl RunReport<'_> {
     pub fn downloads(&self) -> Vec<(DownloadView, BlobRef)> {
         let files = self.events.iter().filter_map(|event| {
             let EventKind::UnitOutput { key, blob, .. } = &event.kind else { return None };
-            let (file, unit) = (blob.file.strip_prefix(ARTIFACT)?, &self.state.unit(key)?.start.unit);
+            let file = blob.file.strip_prefix(ARTIFACT)?;
+            let unit = &self.state.unit(key)?.start.unit;
             // the journal puts the host and the start of the key before the name
             let name = file.strip_prefix(&format!("{}.{:.8}.", unit.host(), key.to_string())).unwrap_or(file);
             Some((unit, name, blob))
         });
         let all = (1..).zip(files).map(|(number, (unit, name, blob))| {
-            let (step, host, name) = (unit_step(unit), unit.host().to_owned(), name.to_owned());
+            let step = unit_step(unit);
+            let host = unit.host().to_owned();
+            let name = name.to_owned();
             let sha256 = blob.digest.to_string();
             (DownloadView { number, step, host, name, bytes: blob.len, sha256 }, blob.clone())
         });

@@ -63,7 +63,8 @@ fn rows(stage: &StageRun<'_>) -> String {
     if stage.title.is_empty() {
         return stage.steps.iter().map(row).collect();
     }
-    let ((mark, outcome), time) = (stage.outcome(), stage.millis().map(took).unwrap_or_default());
+    let (mark, outcome) = stage.outcome();
+    let time = stage.millis().map(took).unwrap_or_default();
     let head =
         format!("\n| **{}** | | {} {} | {time} |", in_markdown(stage.title), mark.symbol(), in_markdown(&outcome));
     let matters =

@@ -52,7 +52,8 @@ impl Gauges {
 
     /// Adds a runbook on an inventory. A runbook that was never checked is not ready.
     pub fn readiness(&mut self, runbook: &str, inventory: &str, last: Option<&ReadinessRow>, now: jiff::Timestamp) {
-        let (runbook, inventory) = (("runbook", runbook), ("inventory", inventory));
+        let runbook = ("runbook", runbook);
+        let inventory = ("inventory", inventory);
         let state = last.map_or(Readiness::NotChecked, |row| row.state);
         if state != Readiness::LeftOut {
             self.set(READY, &[runbook, inventory], &u8::from(state == Readiness::Ready));
@@ -136,7 +137,8 @@ impl Gauges {
 
     /// Adds a check that has just been made.
     fn check(&mut self, book: &CheckedBook<'_>, inventory: &str) {
-        let (runbook, inventory) = (("runbook", book.name), ("inventory", inventory));
+        let runbook = ("runbook", book.name);
+        let inventory = ("inventory", inventory);
         self.set(READY, &[runbook, inventory], &u8::from(book.is_ready()));
         let none = book.state.err().map(|why| ("", "", why.words()));
         let obstacles = book.state.into_iter().flat_map(RunState::obstacles);
@@ -180,7 +182,8 @@ pub fn prometheus(
     runs: Option<&(Vec<ListedRun>, Settlements)>,
 ) -> String {
     let sources = rows.first().map(|row| row.inventory.as_slice()).unwrap_or_default();
-    let (inventory, mut gauges) = (sources.join(","), Gauges::default());
+    let inventory = sources.join(",");
+    let mut gauges = Gauges::default();
     for book in books {
         gauges.check(book, &inventory);
     }

@@ -87,7 +87,8 @@ fn told(events: &[Event], state: &RunState, wanted: impl Fn(Weight) -> bool) -> 
     let mut stretch = 0;
     for view in past_views(events, state, |event| wanted(weight(&event.kind, state.header().mode))) {
         stretch += usize::from(view.host.is_empty());
-        let (key, host) = ((stretch, view.step.clone(), view.what.clone(), view.more.clone()), view.host.clone());
+        let key = (stretch, view.step.clone(), view.what.clone(), view.more.clone());
+        let host = view.host.clone();
         lines.entry(key).or_insert((view, IndexSet::new())).1.insert(host);
     }
     lines.into_values().map(|(view, hosts)| EventView { host: host_list(hosts, 2 * LIST), ..view }).collect()

@@ -138,7 +138,8 @@ impl<'a> SectionWriter<'a> {
         let user = if self.usual_user.is_none() && change.work.runs_on_hosts() { change.user.as_ref() } else { None };
         let how: Vec<String> = user.map(|user| format!("as {user}")).into_iter().chain(change.how.clone()).collect();
         let how = if how.is_empty() { String::new() } else { format!(" [{}]", how.join("; ")) };
-        let (or, title) = (if change.is_alternative { "Or else: " } else { "" }, change.title.as_deref());
+        let or = if change.is_alternative { "Or else: " } else { "" };
+        let title = change.title.as_deref();
         let point = |words: &str| StepLine::Point(format!("{or}{}{how}", words.trim_end()));
         match &change.work {
             ChangeWork::Action(what) | ChangeWork::Export(what) | ChangeWork::ByHand(what) => {

@@ -123,7 +123,8 @@ fn running(step: &StepState, state: &RunState, activity: &RunActivity, now: Time
             *doing = (StatusMark::Doubt, "reconnecting".to_owned(), None);
         }
     }
-    let (title, millis) = (step.title.to_string(), millis(step.opened, now));
+    let title = step.title.to_string();
+    let millis = millis(step.opened, now);
     RunningStep { step: step.step.clone(), title, state: word, millis, hosts: grouped(hosts) }
 }
 

@@ -31,7 +31,8 @@ impl ProgressLines {
         *told = now;
         let lines = state.units().filter_map(|unit| {
             let what = activity.progress.get(&unit.start.key)?.to_string();
-            let (step, host) = (unit_step(&unit.start.unit), unit.start.unit.host().to_owned());
+            let step = unit_step(&unit.start.unit);
+            let host = unit.start.unit.host().to_owned();
             Some(EventView {
                 at: now,
                 mark: StatusMark::Start,

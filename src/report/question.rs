@@ -22,7 +22,8 @@ pub fn question_details(parts: &QuestionParts, look: TerminalStyle) -> Vec<Strin
 fn rows(text: &str, look: TerminalStyle) -> Vec<String> {
     let mut rows = Vec::new();
     for line in escape_lines(text).iter().filter(|line| !line.trim().is_empty()) {
-        let (begins_part, words) = (!line.starts_with(' '), line.strip_prefix("  ").unwrap_or(line));
+        let begins_part = !line.starts_with(' ');
+        let words = line.strip_prefix("  ").unwrap_or(line);
         for (number, row) in wrap(words, look.width.saturating_sub(7)).into_iter().enumerate() {
             rows.push(match QUESTION_LABELS.iter().find(|label| row.starts_with(**label)) {
                 _ if number > 0 || !begins_part => format!("      {row}"),

@@ -94,7 +94,8 @@ pub async fn revisions(journal: &Journal) -> Result<HashMap<(String, Vec<String>
 
 /// Records the revision of a check, unless it is that of the last one.
 pub async fn record_revision(journal: &Journal, row: &ReadinessRow, revision: Revision) -> Result<(), JournalError> {
-    let (key, revision) = (json!([row.runbook, row.inventory]).to_string(), json!(revision));
+    let key = json!([row.runbook, row.inventory]).to_string();
+    let revision = json!(revision);
     if journal.get(REVISION, &key).await?.as_ref() != Some(&revision) {
         journal.put(REVISION, &key, &revision).await?;
     }
@@ -208,7 +209,8 @@ fn merge(checks: &[ListedRun], skipped: impl Iterator<Item = Skipped>) -> Vec<Re
 fn last_drills(drills: &[DrillResult]) -> HashMap<String, LastDrill> {
     const TIMES: usize = 20;
     const SAME_DAY: SignedDuration = SignedDuration::from_hours(24);
-    let (mut all, mut variants) = (HashMap::<String, LastDrill>::new(), HashSet::new());
+    let mut all = HashMap::<String, LastDrill>::new();
+    let mut variants = HashSet::new();
     for drill in drills.iter().rev() {
         let (Some(runbook), Ok(at)) = (&drill.runbook, drill.at.parse::<Timestamp>()) else { continue };
         let own =

@@ -25,7 +25,8 @@ fn headline(risk: &Risk) -> String {
 
 /// Each open risk with its remedy, and those that are unchecked or accepted.
 pub(super) fn in_full(service: &str, risks: &Risks, look: TerminalStyle) -> Vec<String> {
-    let (lead, mut lines) = (format!("{} ", look.symbol(StatusMark::Doubt)), Vec::new());
+    let lead = format!("{} ", look.symbol(StatusMark::Doubt));
+    let mut lines = Vec::new();
     for risk in risks.open() {
         lines.extend(paragraph(&lead, 2, &format!("Risk {}", headline(risk)), look));
         lines.extend(risk.remedy.iter().flat_map(|remedy| paragraph("  ", 2, remedy, look)));

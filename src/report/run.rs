@@ -87,7 +87,8 @@ impl<'a> RunReport<'a> {
 
     /// When it ended itself. Duties and undos close it again, perhaps days later.
     fn own_end(&self) -> Option<Timestamp> {
-        let (mut own, mut end) = (true, None);
+        let mut own = true;
+        let mut end = None;
         for event in self.events {
             if let EventKind::RunResumed(resumed) = &event.kind {
                 own = resumed.verb == RunTakeover::RESUME;
@@ -142,7 +143,8 @@ impl<'a> RunReport<'a> {
 
     /// The rows grouped by state. After a bad end, the three lists that decide the next action appear even if they are empty.
     fn sections<'v>(&self, view: &'v RunView) -> Vec<(&'static str, Vec<&'v HostView>)> {
-        let (well, check) = (self.is_good(), self.state.header().mode == RunMode::Check);
+        let well = self.is_good();
+        let check = self.state.header().mode == RunMode::Check;
         let always = !well && !check;
         let open = if self.status == RunStatus::Alive { "running" } else { "may have run" };
         let sections = [
@@ -227,7 +229,8 @@ impl<'a> RunReport<'a> {
 
     /// As one JSON document.
     pub fn json(&self) -> Value {
-        let (header, hosts) = (self.state.header(), hosts(self.state));
+        let header = self.state.header();
+        let hosts = hosts(self.state);
         let closed = self.state.closed().map(|(_, closed)| closed);
         let rows = |state| {
             let rows = hosts.iter().filter(|host| host.state == state).map(|host| {
@@ -291,7 +294,8 @@ fn procedure(view: &RunView) -> Vec<String> {
     let stages: Vec<_> = view.stages().into_iter().filter(|stage| !stage.title.is_empty()).collect();
     let width = stages.iter().map(|stage| escape(stage.title).chars().count()).max().unwrap_or_default();
     let line = |stage: &StageRun<'_>| {
-        let ((mark, outcome), time) = (stage.outcome(), stage.millis().map(|millis| format!(" ({})", took(millis))));
+        let (mark, outcome) = stage.outcome();
+        let time = stage.millis().map(|millis| format!(" ({})", took(millis)));
         format!(
             "  {} {}  {}{}",
             mark.symbol(),

@@ -284,7 +284,8 @@ fn pause_words(state: &RunState) -> Vec<String> {
     let hosts = |duties: &[&Duty]| Vec::from_iter(duties.iter().map(|duty| duty.host.clone()).collect::<IndexSet<_>>());
     let run = &state.header().run;
     let stay = stay.first().map(|first| {
-        let (hosts, name) = (hosts(&stay).join(", "), first.name());
+        let hosts = hosts(&stay).join(", ");
+        let name = first.name();
         format!("paused until back in service: {hosts}; to lift a pause now: refloat duty {run} {name}")
     });
     let due = due.first().map(|_| format!("to lift the pause on {}: refloat duty {run}", hosts(&due).join(", ")));

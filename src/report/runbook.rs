@@ -39,7 +39,8 @@ pub fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str, Vec<S
         asked.push(StepLine::Say("None.".to_owned()));
     }
     let outputs = named(&view.outputs).collect();
-    let (undo, past) = (say(&view.undo), say(&view.past));
+    let undo = say(&view.undo);
+    let past = say(&view.past);
     let all = [("Hosts", touched), ("Input", asked), ("Undo", undo), ("Outputs", outputs), ("History", past)];
     all.into_iter().filter(|(_, lines)| !lines.is_empty())
 }

@@ -54,7 +54,8 @@ impl SpaceShortage {
             if let Some((level, _)) =
                 levels.find(|(level, limit)| disk.free < limit.saturating_add(margin(*level, *limit)))
             {
-                let (free, size) = (bytes(disk.free), bytes(disk.size));
+                let free = bytes(disk.free);
+                let size = bytes(disk.size);
                 return Some(Self { level, what: format!("the disk of {location} has only {free} of {size} free") });
             }
         }

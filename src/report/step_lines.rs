@@ -42,7 +42,9 @@ impl StepLines {
                 let now = stage(step, *phase, state).map(str::to_owned);
                 let new = if now == self.stage { None } else { now.clone() };
                 self.stage = now;
-                let (step, host, more) = (String::new(), String::new(), Vec::new());
+                let step = String::new();
+                let host = String::new();
+                let more = Vec::new();
                 new.map(|what| EventView {
                     at: event.at,
                     mark: StatusMark::Start,

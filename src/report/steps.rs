@@ -52,9 +52,12 @@ pub(super) fn steps<'a>(
             if row.view.step.contains(phase_words(UnitPhase::Undo)) { UnitPhase::Undo } else { UnitPhase::Apply };
         by_step.entry((path(&row.view).to_owned(), phase)).or_default().push(row);
     }
-    let (mut periods, mut steps, mut printed) = (periods(events), Vec::new(), Vec::new());
+    let mut periods = periods(events);
+    let mut steps = Vec::new();
+    let mut printed = Vec::new();
     for (key, rows) in by_step.into_iter().filter(|(_, rows)| !rows.is_empty()) {
-        let (path, opened) = (key.0.as_str(), state.step(&key.0, key.1));
+        let path = key.0.as_str();
+        let opened = state.step(&key.0, key.1);
         let title = opened.map(|step| step.title.as_str()).or(titles.get(path).copied()).unwrap_or_default();
         let (mut results, outputs): (Vec<_>, Vec<_>) = grouped(rows).into_iter().unzip();
         for result in results.iter_mut().filter(|result| result.text == TextKind::Words) {
@@ -91,7 +94,8 @@ fn attempts(state: &RunState, alive: bool) -> impl Iterator<Item = Row<'_>> {
     let retried: HashSet<_> = state.units().filter_map(|unit| unit.start.unit.previous_attempt()).collect();
     state.units().map(move |unit| {
         let of = &unit.start.unit;
-        let (view, retried) = (of_unit(unit), retried.contains(of));
+        let view = of_unit(unit);
+        let retried = retried.contains(of);
         let outcome = view.outcome.replace('_', " ");
         let (mark, outcome) = match view.state {
             _ if retried => (StatusMark::Skip, format!("{outcome}, retried")),
@@ -209,9 +213,11 @@ fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (
 
 /// When each step ran. The clock stands still while no process executes the run, and never goes back.
 fn periods(events: &[Event]) -> HashMap<(String, UnitPhase), Vec<RunPeriod>> {
-    let (mut periods, mut open) = (HashMap::<_, Vec<RunPeriod>>::new(), HashMap::new());
+    let mut periods = HashMap::<_, Vec<RunPeriod>>::new();
+    let mut open = HashMap::new();
     let mut end = |(key, from), to| periods.entry(key).or_default().push(RunPeriod { from, to });
-    let (mut now, mut last) = (0, events.first().map(|event| event.at).unwrap_or_default());
+    let mut now = 0;
+    let mut last = events.first().map(|event| event.at).unwrap_or_default();
     for event in events.iter().filter(|event| !matches!(event.kind, EventKind::Noted { by: Some(_), .. })) {
         if matches!(event.kind, EventKind::RunResumed(_)) {
             for step in open.drain() {

@@ -118,7 +118,8 @@ impl Summary {
         // each may hold a command for its host
         let next = if view.next.len() > FEW { fold(&view.next) } else { view.next.chunks(1).flat_map(fold).collect() };
 
-        let (plain, doubt) = (Style::new(), style(StatusMark::Doubt));
+        let plain = Style::new();
+        let doubt = style(StatusMark::Doubt);
         if is_folded {
             let sections = vec![
                 headline(&view, state, true),

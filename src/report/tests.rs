@@ -458,8 +458,10 @@ fn plain_lines() {
 
 /// The lines that the plain reporter adds in the seconds after these events.
 fn in_silence(events: &[Event], seconds: i64) -> Vec<String> {
-    let (screen, state) = (Screen::default(), RunState::fold(events).expect("legal"));
-    let (mut plain, last) = (PlainReporter::new(screen.clone(), Verbosity::Steps), &events[events.len() - 1]);
+    let screen = Screen::default();
+    let state = RunState::fold(events).expect("legal");
+    let mut plain = PlainReporter::new(screen.clone(), Verbosity::Steps);
+    let last = &events[events.len() - 1];
     plain.event(last, &state);
     let before = screen.text().len();
     (0..=seconds).for_each(|second| plain.tick(Timestamp(last.at.0 + 1000 * second), &state));
@@ -534,7 +536,8 @@ fn another_value_that_was_found_is_no_other_series() {
         let state = RunState::fold(&events).expect("legal");
         prometheus(&[CheckedBook { name: "consul/quorum", state: Ok(&state) }], &[], None)
     };
-    let (beta, gamma) = (metrics("beta"), metrics("gamma"));
+    let beta = metrics("beta");
+    let gamma = metrics("gamma");
     assert_eq!(beta, gamma);
     assert!(beta.contains("host=\"c-1\",reason=\"wrong version (expected alpha)\"} 1\n"), "{beta}");
 }
@@ -592,7 +595,8 @@ fn as_wait(mut events: Vec<Event>) -> Vec<Event> {
 }
 
 fn live_at(verbosity: Verbosity, events: &[Event]) -> String {
-    let (screen, activity) = (Screen::default(), tokio::sync::watch::Sender::default());
+    let screen = Screen::default();
+    let activity = tokio::sync::watch::Sender::default();
     let live = LiveReporter::new(
         screen.clone(),
         || TerminalStyle { width: 80, ..TerminalStyle::PLAIN },
@@ -603,13 +607,17 @@ fn live_at(verbosity: Verbosity, events: &[Event]) -> String {
 }
 
 fn noted(words: &str, note: NoteCode) -> EventKind {
-    let (step, note) = (Some("recover/write".into()), Some(note));
+    let step = Some("recover/write".into());
+    let note = Some(note);
     EventKind::Noted { step, by: None, text: text(words), note, markdown: Vec::new() }
 }
 
 fn matched(no_return: bool) -> EventKind {
-    let (step, host, log) = ("recover/write".into(), "c-1".into(), text("the.log"));
-    let (entry, line) = (text("/(?P<how>good) end/"), text("a good end"));
+    let step = "recover/write".into();
+    let host = "c-1".into();
+    let log = text("the.log");
+    let entry = text("/(?P<how>good) end/");
+    let line = text("a good end");
     EventKind::LogMatched { step, host, log, entry, line, offset: None, no_return }
 }
 
@@ -662,7 +670,8 @@ fn sitting_keeps_losses_warnings_and_tasks() {
 #[test]
 fn panel_says_what_a_stage_waits_for() {
     let events = as_wait(staged(vec![noted("waiting up to 1m: no leader", NoteCode::Plain)]));
-    let (screen, state) = (Screen::default(), RunState::fold(&events).expect("legal"));
+    let screen = Screen::default();
+    let state = RunState::fold(&events).expect("legal");
     let mut live = terminal(&screen, TerminalStyle::PLAIN);
     events[events.len() - 3..].iter().for_each(|event| live.event(event, &state));
     assert!(!screen.text().contains("waiting"));

@@ -127,13 +127,16 @@ struct Chain<'a> {
 impl Chain<'_> {
     /// The chain behind a unit.
     fn unit(&self, unit: &UnitState) -> CauseChain {
-        let (start, of) = (&unit.start, &unit.start.unit);
-        let (step, host) = (of.step.as_str(), of.about.as_deref());
+        let start = &unit.start;
+        let of = &unit.start.unit;
+        let step = of.step.as_str();
+        let host = of.about.as_deref();
         let outcome = unit.end.as_ref().map_or_else(
             || "outcome unknown".to_owned(),
             |end| {
                 let by = end.marked_by.as_ref().map(|by| format!(", set by {by}")).unwrap_or_default();
-                let (word, time) = (end.outcome.name().replace('_', " "), took(end.millis));
+                let word = end.outcome.name().replace('_', " ");
+                let time = took(end.millis);
                 format!("{word} after {time}{by}{}", reason(end.outcome.reason()))
             },
         );

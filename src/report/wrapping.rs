@@ -12,7 +12,9 @@ const PROGRAMS: &str = "apt-get chmod chown eval export kubectl ssh ssh-add ssh-
 
 /// The text in lines of a width.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    let (mut lines, mut line, mut rest) = (Vec::new(), String::new(), text);
+    let mut lines = Vec::new();
+    let mut line = String::new();
+    let mut rest = text;
     while !rest.is_empty() {
         let starts_clause = line.trim().is_empty() || line.ends_with(": ");
         let is_announced = ["try: ", "run: "].iter().any(|words| line.ends_with(words));
@@ -75,7 +77,8 @@ fn word_end(text: &str, width: usize) -> usize {
 
 /// The places of the spaces that a shell takes for the end of a word.
 fn unquoted_spaces(command: &str) -> impl Iterator<Item = usize> {
-    let (mut quote, mut is_escaped) = (None, false);
+    let mut quote = None;
+    let mut is_escaped = false;
     command.char_indices().filter_map(move |(at, c)| {
         match (quote, c) {
             _ if std::mem::take(&mut is_escaped) => {}
@@ -100,7 +103,9 @@ fn continued(command: &str, width: usize) -> Vec<String> {
     let is_after_option = |at: usize| command[..at].rsplit(' ').next().is_some_and(|word| word.starts_with('-'));
     let may_break =
         |&at: &usize| at < command.trim_end().len() && (!is_after_option(at) || command[at..].starts_with(" -"));
-    let (mut lines, mut line, mut from) = (Vec::new(), String::new(), 0);
+    let mut lines = Vec::new();
+    let mut line = String::new();
+    let mut from = 0;
     for end in unquoted_spaces(command).filter(may_break).chain([command.len()]) {
         let part = &command[std::mem::replace(&mut from, end)..end];
         if !line.is_empty() && columns(&line) + columns(part.trim_end()) + " \\".len() > width {

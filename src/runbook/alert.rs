@@ -229,7 +229,8 @@ steps: [ { note: x } ]
 ";
 
     fn rule() -> AlertRule {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = sources.add("b.yaml", BOOK);
         crate::parse(source, &sources, &diags).and_then(|book| book.alert).expect("a rule")
     }

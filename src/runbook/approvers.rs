@@ -60,7 +60,8 @@ impl Approvers {
             }
             list.value.into_iter().map(|name| name.value).collect()
         };
-        let (users, groups) = (names(fields.users), names(fields.groups));
+        let users = names(fields.users);
+        let groups = names(fields.groups);
         let (at_least, span) = fields.at_least.map_or((1, tree.span), |count| (count.value as usize, count.span));
         if at_least == 0 {
             wrong(span, "expected 1 or more approvers", "remove `approvers` if nobody else must approve");

@@ -106,7 +106,8 @@ fn unset_value(param: &Param) -> Option<Value> {
 
 /// The value that `use` passes to a param, if the caller's params are known.
 fn argument_value(argument: &PartArgument, param: &Param, around: &ParamValues, diags: &Diagnostics) -> Option<Value> {
-    let (around, mut is_known) = (OnlyParams(around), true);
+    let around = OnlyParams(around);
+    let mut is_known = true;
     argument.data.texts(&mut |text| is_known &= around.decide(text));
     let wrong = |why: &dyn std::fmt::Display| {
         let message = format!("param `{}`: {why}", param.name.value);

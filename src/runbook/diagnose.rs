@@ -90,7 +90,8 @@ impl Proposal {
         book: &Runbook,
         given: &[(String, String)],
     ) -> Result<Option<FittingProposal>, ProposalError> {
-        let (scope, declared) = (Found(found), &book.params);
+        let scope = Found(found);
+        let declared = &book.params;
         if !self.holds(&scope)? {
             return Ok(None);
         }

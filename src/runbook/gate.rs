@@ -216,7 +216,8 @@ impl Gate {
     }
 
     pub(super) fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
-        let (mut optional, mut loses) = (None, None);
+        let mut optional = None;
+        let mut loses = None;
         let (message, wants, deadline, approvers) = match key {
             "ask" => {
                 let fields: AskFields = text::decode(tree, diags)?;

@@ -137,7 +137,9 @@ pub(super) fn expand(
 ) -> Option<(Tree, IndexMap<String, SourceId>)> {
     let runbook = tree.get("runbook").and_then(|name| name.text()).unwrap_or_default().to_owned();
     let around = vec![tree.span.source];
-    let (parts, trees, needs) = (IndexMap::new(), Vec::new(), Vec::new());
+    let parts = IndexMap::new();
+    let trees = Vec::new();
+    let needs = Vec::new();
     let mut all = Includes { runbook, find, sources, diags, parts, around, trees, needs, whole: true };
     all.file(&mut tree);
     for (part, around) in &all.trees {

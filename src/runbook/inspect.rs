@@ -29,13 +29,15 @@ pub(super) fn followers(
     step.surroundings.env.clear();
     let title = if inspect.again.is_some() { "Read the servers again" } else { "Read and compare the servers" };
     step.title.get_or_insert_with(|| title.to_owned());
-    let (step, id) = (&*step, &step.id.value);
+    let id = &step.id.value;
+    let step = &*step;
     let mut like = |written: Json, span: Span| {
         let mut own = text::from_json(&written, span);
         if let Node::Map(keys) = &mut own.value {
             keys.extend(tree.entries().iter().filter(|(key, _)| key.value == "when").cloned());
         }
-        let (hosts, surroundings) = (step.hosts.clone(), step.surroundings.clone());
+        let hosts = step.hosts.clone();
+        let surroundings = step.surroundings.clone();
         decode(&own).map(|new| Step { hosts, surroundings, ..new })
     };
     let mut next = Vec::new();
@@ -53,7 +55,8 @@ pub(super) fn followers(
         }));
     }
     let target = |Sp { value: name, .. }: &Sp<String>| {
-        let (is_one, mut pick) = (inspect.names.targets[name], json!({ "from": "all", "at_least": 0 }));
+        let is_one = inspect.names.targets[name];
+        let mut pick = json!({ "from": "all", "at_least": 0 });
         pick["where"] = format!("host.name {} outputs.{id}.targets.{name}", if is_one { "==" } else { "in" }).into();
         if is_one {
             pick["lowest"] = "host.name".into();
@@ -71,8 +74,9 @@ pub(super) fn followers(
         }
         next.push(new);
     }
-    let (safe, fit, message) =
-        (format!("outputs.{id}.safe"), format!("outputs.{id}.fit"), format!("{{{{outputs.{id}.refusal}}}}"));
+    let safe = format!("outputs.{id}.safe");
+    let fit = format!("outputs.{id}.fit");
+    let message = format!("{{{{outputs.{id}.refusal}}}}");
     // a refusal that is about some servers fails on those
     let guards = match step.hosts {
         Some(_) => json!({ "that": safe, "message": message }),

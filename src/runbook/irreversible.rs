@@ -138,7 +138,8 @@ impl Runbook {
 
     /// The IDs of the steps whose outputs a text reads, also as those of a target's hosts, or in the default of a var.
     fn outputs_in<'a>(&'a self, text: &'a dyn AnyText) -> Vec<&'a str> {
-        let (mut texts, mut vars) = (vec![text], IndexSet::new());
+        let mut texts = vec![text];
+        let mut vars = IndexSet::new();
         let mut ids = Vec::new();
         while let Some(text) = texts.pop() {
             ids.extend(names_in(text, "outputs"));

@@ -244,7 +244,8 @@ fn limits(fields: &Fields, diags: &Diagnostics) -> ValueLimits {
     }
     bounds(fields, diags);
     let number = |bound: &Option<Sp<f64>>| bound.as_ref().map(|bound| bound.value);
-    let (min, max) = (number(&fields.min), number(&fields.max));
+    let min = number(&fields.min);
+    let max = number(&fields.max);
     let mut limits = ValueLimits { kind: fields.r#type, values: None, min, max, pattern, optional };
     if let Some(values) = &fields.values {
         limits.list(&values.value, diags);

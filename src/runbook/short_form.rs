@@ -40,7 +40,8 @@ mod tests {
 
     /// The errors of a runbook with this action, and what each suggests.
     fn findings(action: &str) -> Vec<(String, Option<String>)> {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let text = format!("runbook: a/b\nrisk: reversible\nsteps:\n  - id: a\n    hosts: web\n    {action}\n");
         let source = sources.add("runbook", text);
         parse(source, &sources, &diags);

@@ -154,7 +154,8 @@ pub(super) struct Decoder<'a> {
 
 impl Decoder<'_> {
     fn steps(&mut self, trees: &[Tree], outer: &Outer) -> Vec<Step> {
-        let (mut steps, mut refusal) = (Vec::new(), None);
+        let mut steps = Vec::new();
+        let mut refusal = None;
         for (n, tree) in trees.iter().enumerate() {
             let Some(mut step) = self.with_hosts(n, tree, outer) else { continue };
             // an inspection refuses after the symptoms that follow it, so a healthy cluster has "no outage"
@@ -291,7 +292,8 @@ impl Decoder<'_> {
     fn new_id(&mut self, n: usize, title: Option<&str>) -> String {
         let slug = text::slug(title.unwrap_or_default());
         let plain = if slug.is_empty() { format!("step-{}", n + 1) } else { slug };
-        let (mut id, mut number) = (plain.clone(), 1);
+        let mut id = plain.clone();
+        let mut number = 1;
         while !self.ids.insert(id.clone()) {
             number += 1;
             id = format!("{plain}-{number}");

@@ -56,7 +56,8 @@ impl Step {
     /// The probes that it asks by itself, those of its guards too.
     pub fn probes(&self) -> Vec<&Probe> {
         let bodies = std::iter::once(&self.body).chain(&self.besides);
-        let (mut probes, mut guards): (Vec<&Probe>, Vec<&Guard>) = (Vec::new(), Vec::new());
+        let mut probes: Vec<&Probe> = Vec::new();
+        let mut guards: Vec<&Guard> = Vec::new();
         guards.extend(self.done_when.iter().chain(&self.verify).chain(self.flow.until()));
         for body in bodies.chain(self.undo.steps().map(|step| &step.body)) {
             match body {

@@ -56,7 +56,8 @@ impl App {
         let settings = self.settings.current();
         let restricted = restriction::summary(&settings, entries, &self.folder.systems());
         let unreadable = settings.runbook_choice().unreadable();
-        let (inventories, listings) = (self.folder.inventories(), self.listings.lock());
+        let inventories = self.folder.inventories();
+        let listings = self.listings.lock();
         let others = inventories.keys().filter_map(|name| listings.get(name)).flat_map(|one| one.warnings.clone());
         unreadable.iter().chain(&restricted).map(in_one_line).chain(others).collect()
     }

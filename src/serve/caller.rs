@@ -181,7 +181,9 @@ impl Caller {
             Hosts::Inventory(name) => format!(" on the inventory `{name}`"),
             Hosts::Any | Hosts::Other => " on all inventories".to_owned(),
         };
-        let (name, role, area) = (&self.name, role.word(), area(&scope.runbook));
+        let name = &self.name;
+        let role = role.word();
+        let area = area(&scope.runbook);
         let area = if area.is_empty() { "all areas".to_owned() } else { format!("the area `{area}`") };
         let message = format!("{name} lacks the role `{role}` in {area}{hosts}; roles are set in serve.yaml");
         Err(HttpProblem::new(StatusCode::FORBIDDEN, message))

@@ -36,7 +36,8 @@ impl Channels {
             return Notifier::new(own.clone(), self.context.clone());
         }
         let file = project::config()?;
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = project::read(&file, &mut sources, &diags);
         let read = source.and_then(|source| ProjectConfig::parse(source, &mut sources, &diags)?.notify);
         let context = ChannelContext { file: whole(&self.link, &file), ..self.context.clone() };

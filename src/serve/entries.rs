@@ -47,7 +47,8 @@ impl RunbookEntry {
     /// Reads only its head.
     fn of(file: &Path) -> Self {
         let listed = CatalogEntry::read(file.to_owned());
-        let (lacks_param, book) = (listed.lacks_param(&[]), listed.book.as_ref());
+        let lacks_param = listed.lacks_param(&[]);
+        let book = listed.book.as_ref();
         Self {
             name: book.map_or_else(|| project::runbook_name(file), |book| book.name.value.clone()),
             file: file.to_owned(),
@@ -112,8 +113,8 @@ pub(super) struct Shelf {
 impl Shelf {
     /// The runbooks for inventories with these systems, by name.
     pub fn read(&mut self, choice: &RunbookChoice, systems: &BTreeSet<String>) -> Vec<RunbookEntry> {
-        let (mut before, listing) =
-            (std::mem::take(&mut self.loaded), project::files(&choice.named, &Diagnostics::new()));
+        let mut before = std::mem::take(&mut self.loaded);
+        let listing = project::files(&choice.named, &Diagnostics::new());
         before.retain(|_| listing == self.listing);
         self.listing = listing;
         let (files, is_beside_own) = choice.files(systems);
@@ -137,7 +138,8 @@ impl Loaded {
     fn read(file: &Path) -> Self {
         // the times of files may be rounded to seconds
         let settled = SystemClock::default().now().0 / 1_000 - 1;
-        let (mut files, error) = (project::used_files(file), first_error(file));
+        let mut files = project::used_files(file);
+        let error = first_error(file);
         let entry = RunbookEntry { revision: Some(project::revision(&files)), error, ..RunbookEntry::of(file) };
         // it may get a hook
         files.push(project::root().join("refloat.yaml"));

@@ -66,7 +66,8 @@ impl ServedFolder {
 
     /// The systems of each inventory that was tried.
     pub fn systems(&self) -> Vec<(String, InventorySystems)> {
-        let (inventories, all) = (self.inventories(), self.systems.borrow());
+        let inventories = self.inventories();
+        let all = self.systems.borrow();
         inventories.keys().filter_map(|name| Some((name.clone(), all.get(name)?.clone()))).collect()
     }
 
@@ -94,7 +95,8 @@ impl ServedFolder {
     /// The runbooks as their files are now, by name.
     pub async fn runbooks(&self) -> Result<Arc<[RunbookEntry]>, HttpProblem> {
         let mut shelf = Arc::clone(&self.shelf).lock_owned().await;
-        let (link, choice) = (self.link.clone(), self.choice.lock().clone());
+        let link = self.link.clone();
+        let choice = self.choice.lock().clone();
         let systems: BTreeSet<String> = self.systems().iter().flat_map(|(_, systems)| systems.possible()).collect();
         let read = blocking(move || {
             link.enter();
@@ -215,7 +217,8 @@ pub fn named<'a>(all: &'a [RunbookEntry], name: &str) -> Result<&'a RunbookEntry
         [] => Err(HttpProblem::not_found(format!("this server has no runbook `{name}`"))),
         [entry] => Ok(entry),
         [one, other, ..] => {
-            let (one, other) = (one.file.display(), other.file.display());
+            let one = one.file.display();
+            let other = other.file.display();
             Err(HttpProblem::conflict(format!("{one} and {other} are both named `{name}`; rename one")))
         }
     }

@@ -27,11 +27,13 @@ pub struct LastCheck {
 
 /// By runbook, then in the order of the inventories.
 pub async fn load(journal: &Journal, folder: &ServedFolder, now: Timestamp) -> Result<Vec<LastCheck>, HttpProblem> {
-    let (entries, inventories) = (folder.runbooks().await?, folder.inventories());
+    let entries = folder.runbooks().await?;
+    let inventories = folder.inventories();
     let known = readiness::load(journal, now, readiness::MAX_AGE).await?.runbooks;
     let known: HashMap<_, _> = known.iter().map(|row| ((&row.runbook, &row.inventory), row)).collect();
     let checked = readiness::revisions(journal).await?;
-    let (all, env) = (Arc::clone(&inventories), controller::environment());
+    let all = Arc::clone(&inventories);
+    let env = controller::environment();
     let revisions: Vec<Digest> =
         blocking(move || all.values().map(|sources| project::inventory_revision(sources, &env)).collect()).await?;
     let recorded: Vec<_> = inventories.keys().map(|name| folder.recorded_as(name)).collect();

@@ -75,7 +75,8 @@ mod tests {
     fn link_is_the_entered_path_or_current() {
         let folder = tempfile::tempdir().expect("a folder");
         let root = folder.path().canonicalize().expect("it exists");
-        let (one, two) = (root.join("releases/1/ops"), root.join("releases/2/ops"));
+        let one = root.join("releases/1/ops");
+        let two = root.join("releases/2/ops");
         for real in [&one, &two] {
             create_dir_all(real).expect("made");
         }

@@ -114,7 +114,9 @@ impl LiveSettings {
 
     /// Never returns.
     pub async fn follow(self: Arc<Self>, logins: Arc<Logins>) {
-        let (mut previous, mut tried, mut tried_at) = (None, None, Instant::now());
+        let mut previous = None;
+        let mut tried = None;
+        let mut tried_at = Instant::now();
         loop {
             let is_asked = timeout(LOOK_EVERY, self.asked.notified()).await.is_ok();
             let file = self.file.clone();
@@ -124,7 +126,8 @@ impl LiveSettings {
             let never_existed = text.is_none() && self.current().written.is_empty() && self.is_valid();
             if (is_asked || (is_due && has_lasted)) && !never_existed {
                 (tried, tried_at) = (Some(text), Instant::now());
-                let (this, logins) = (Arc::clone(&self), Arc::clone(&logins));
+                let this = Arc::clone(&self);
+                let logins = Arc::clone(&logins);
                 let _ = blocking(move || this.record(this.apply(&logins).err())).await;
             }
         }

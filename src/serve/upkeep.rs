@@ -62,7 +62,8 @@ pub async fn watch_space(app: Arc<App>, thresholds: SpaceThresholds) {
 }
 
 async fn measure(app: &App, thresholds: SpaceThresholds) -> Result<(), JournalError> {
-    let (journal, before) = (&app.journal, app.shortage().map(|shortage| shortage.level));
+    let journal = &app.journal;
+    let before = app.shortage().map(|shortage| shortage.level);
     let now = SpaceShortage::of(journal.space().await?, thresholds, journal.location(), before);
     match &now {
         Some(shortage) if Some(shortage.level) != before => tracing::warn!("{}", shortage.sentences()),

@@ -95,7 +95,8 @@ pub struct LoadingProgress {
 impl LoadingProgress {
     fn parse(line: &str) -> Option<Self> {
         let mut words = line.splitn(3, ' ');
-        let (read_bytes, size_bytes) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+        let read_bytes = words.next()?.parse().ok()?;
+        let size_bytes = words.next()?.parse().ok()?;
         Some(Self { file: words.next()?.to_owned(), read_bytes, size_bytes })
     }
 }

@@ -90,7 +90,8 @@ impl ServerTraits {
     }
 
     fn parse(text: &str) -> Self {
-        let (mut traits, mut settings) = (Self::default(), IndexMap::new());
+        let mut traits = Self::default();
+        let mut settings = IndexMap::new();
         for line in text.lines() {
             if line == "paused" {
                 traits.is_paused = true;

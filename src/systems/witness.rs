@@ -124,7 +124,8 @@ fn remark(alike: &[(&String, &ErrorGroup)], found: &Findings) -> Option<String> 
     let hosts: HostSet = alike.iter().map(|(host, _)| *host).collect();
     let has = if hosts.len() == 1 { "has" } else { "have" };
     let kind = if latest.is_warning { "warning" } else { "error" };
-    let (first, last) = (age(groups().map(|group| group.first_seconds).max()?), age(latest.last_seconds));
+    let first = age(groups().map(|group| group.first_seconds).max()?);
+    let last = age(latest.last_seconds);
     let count: usize = groups().map(|group| group.count).sum();
     let times = format!("{count} times in the last {first}, last {last} ago");
     let quotes_it = groups().any(|group| found.quotes(&group.text));

@@ -46,7 +46,8 @@ pub fn check_stdin(words: &[String], stdin: &Text<Plain>) -> Vec<TemplateProblem
     let Some(finding) = interpreter::reads_program(&words) else { return Vec::new() };
     // a statement is what `sql` quotes for
     let problem = |range: Range<usize>| {
-        let (mut code, mut end) = (String::new(), 0);
+        let mut code = String::new();
+        let mut end = 0;
         for earlier in stdin.insertions().into_iter().take_while(|earlier| earlier.start < range.start) {
             code.push_str(stdin.source().get(end..earlier.start).unwrap_or_default());
             code.push(HOLE);

@@ -39,7 +39,8 @@ impl DurText {
         if let Some(literal) = self.literal {
             return Ok(literal);
         }
-        let (value, whole) = (self.text.value(scope)?, 0..self.text.source().len());
+        let value = self.text.value(scope)?;
+        let whole = 0..self.text.source().len();
         match value.gap() {
             Some(gap) => Err(EvalError::unknown(whole, gap)),
             None => duration(&value).map_err(|reason| EvalError::new(whole, EvalErrorKind::Convert { reason })),

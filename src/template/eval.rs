@@ -98,7 +98,8 @@ impl<'a> Evaluator<'a> {
         {
             let mut inner = RenderedText::default();
             for arg in &call.args {
-                let (part, end) = (self.eval(arg, false)?.to_text().unwrap_or_default(), inner.text.len());
+                let part = self.eval(arg, false)?.to_text().unwrap_or_default();
+                let end = inner.text.len();
                 inner
                     .empty
                     .extend((part.is_empty() && !self.may_be_empty(arg)).then(|| (end..end, self.written(&arg.range))));
@@ -153,7 +154,8 @@ impl<'a> Evaluator<'a> {
                     self.element(block, Element { value: value.clone(), index, last, key: None })
                 }),
                 Value::Map(map) => map.iter().enumerate().try_for_each(|(index, (key, value))| {
-                    let (value, key) = (value.clone(), Some(key.clone()));
+                    let value = value.clone();
+                    let key = Some(key.clone());
                     self.element(block, Element { value, index, last: index + 1 == map.len(), key })
                 }),
                 _ => Err(self.refuse(block, &value, "a list or a map")),
@@ -182,7 +184,8 @@ impl<'a> Evaluator<'a> {
 
     /// Both branches of a condition are shown; of a list nothing can be.
     fn unknown_block(&mut self, block: &Block, gap: &UnknownReason, conditional: bool) -> Result<(), EvalError> {
-        let (start, values) = (self.out.text.len(), self.out.values.len());
+        let start = self.out.text.len();
+        let values = self.out.values.len();
         if conditional {
             self.out.text.push('⟨');
             self.out.text.push_str(&gap.to_string());

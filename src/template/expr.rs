@@ -37,7 +37,8 @@ impl Expr {
 
     /// A list that is written in YAML: its strings are texts, which may insert values.
     pub fn of_list(list: &Tree) -> Self {
-        let (items, mut references) = (DataTemplate::untyped(list), Vec::new());
+        let items = DataTemplate::untyped(list);
+        let mut references = Vec::new();
         items.texts(&mut |text| references.extend_from_slice(text.references()));
         Self {
             source: Sp::new(Value::as_written(list).to_json().to_string(), list.span),

@@ -259,7 +259,8 @@ impl<'a> Inspection<'a> {
 
     /// Of the items of a list, for `every` one or at least one of which `body` has to be `wanted`.
     fn items(&self, list: &Ex, body: &Ex, wanted: bool, every: bool) -> ComparisonFinding {
-        let (all, name) = (self.value(list), self.name(list));
+        let all = self.value(list);
+        let name = self.name(list);
         let all = all.as_ref().and_then(Value::as_list).unwrap_or_default();
         let known = all.iter().enumerate().filter_map(|(index, item)| {
             let answer = self.with_item(item, || self.value(body))?.as_bool()?;
@@ -268,7 +269,8 @@ impl<'a> Inspection<'a> {
         let (right, wrong): (Vec<_>, Vec<_>) = known.partition(|(.., right)| *right);
         let deciding = if every && wrong.is_empty() || !every && !right.is_empty() { right } else { wrong };
 
-        let (mut findings, mut labels) = (Vec::new(), IndexMap::<String, Vec<String>>::new());
+        let mut findings = Vec::new();
+        let mut labels = IndexMap::<String, Vec<String>>::new();
         for (index, item, _) in deciding.iter().take(NAMED) {
             let finding = self.with_item(item, || joined(&self.at(body, wanted), " and "));
             let label = Some(label(item, *index)).filter(|label| *label != finding.found);
@@ -334,7 +336,8 @@ impl<'a> Inspection<'a> {
             helper => (helper, left, right),
         };
         let (_, verb) = RELATIONS.iter().find(|(name, _)| *name == helper)?;
-        let (name, not) = (self.name(of), if wanted { "" } else { "not " });
+        let name = self.name(of);
+        let not = if wanted { "" } else { "not " };
         let expected = format!("the {} {not}to {verb} {}", name.or_else("answer"), self.shown(to));
         let found = match self.value(to) {
             Some(to) if wanted => self.shown_beside(of, &to),
@@ -350,7 +353,9 @@ impl<'a> Inspection<'a> {
         right: &Ex,
         wanted: bool,
     ) -> Option<ComparisonFinding> {
-        let (mut comparison, mut of, mut bound) = (comparison, left, right);
+        let mut comparison = comparison;
+        let mut of = left;
+        let mut bound = right;
         if is_literal(left) && !is_literal(right) {
             (comparison, of, bound) = (Comparison::of(comparison.mirrored)?, right, left);
         }
@@ -361,7 +366,9 @@ impl<'a> Inspection<'a> {
         if is_empty(&value) {
             return Some(self.presence(of, comparison.helper != "eq"));
         }
-        let (name, found, value) = (self.name(of), self.shown_beside(of, &value), self.shown(bound));
+        let name = self.name(of);
+        let found = self.shown_beside(of, &value);
+        let value = self.shown(bound);
         let expected = if name.counts || name.word.is_empty() {
             format!("{}{value} {}", comparison.words, name.word).trim_end().to_owned()
         } else {

@@ -229,7 +229,8 @@ impl<'a> Reader<'a> {
         self.no_named_argument()?;
         let mut negated = (self.ahead(0) == "not" && self.ahead(1) == "in").then(|| self.take());
         let compared = if self.ahead(0) == "is" {
-            let (tested, at) = (&self.source[start..self.end()], self.foreign("=="));
+            let tested = &self.source[start..self.end()];
+            let at = self.foreign("==");
             negated = self.eat("not");
             if matches!(self.ahead(0), "defined" | "undefined" | "none" | "None") {
                 let sign = if (self.ahead(0) == "defined") == negated.is_none() { "!=" } else { "==" };
@@ -243,7 +244,8 @@ impl<'a> Reader<'a> {
                 None => self.fallback().and_then(|right| self.operation(start, "eq", at, vec![left, right]))?,
             }
         } else if let Some(verb) = VERBS.into_iter().find(|verb| *verb == self.ahead(0)) {
-            let (at, right) = (self.foreign(&format!("a.{verb}(b)")), self.fallback()?);
+            let at = self.foreign(&format!("a.{verb}(b)"));
+            let right = self.fallback()?;
             self.call(start, verb, at, Style::Method, vec![left, right])?
         } else if let Some((name, at)) = self.operator(Level::Compare) {
             self.fallback().and_then(|right| self.operation(start, name, at, vec![left, right]))?
@@ -403,7 +405,8 @@ impl<'a> Reader<'a> {
 
     fn primary(&mut self) -> Reading {
         let Some(token) = self.tokens.get(self.at) else { return Err(self.unexpected()) };
-        let (start, range) = (token.range.start, token.range.clone());
+        let start = token.range.start;
+        let range = token.range.clone();
         let literal = match &token.kind {
             TokenKind::Str(text) => text.as_str().into(),
             TokenKind::Int(n) => Value::Int(*n),
@@ -446,7 +449,8 @@ impl<'a> Reader<'a> {
 
     /// A call whose `(` comes next.
     fn function(&mut self, start: usize, name: &str, at: Range<usize>, of: Option<Term>) -> Reading {
-        let (name, style) = (self.known(name, &at), if of.is_some() { Style::Method } else { Style::Function });
+        let name = self.known(name, &at);
+        let style = if of.is_some() { Style::Method } else { Style::Function };
         let args = of.into_iter().chain(self.items(")")?).collect();
         self.call(start, name, at, style, args)
     }
@@ -493,7 +497,8 @@ impl<'a> Reader<'a> {
     fn argument(&mut self) -> Reading {
         let start = self.here().start;
         let parenthesized = usize::from(self.ahead(0) == "(" && self.ahead(2) == ")");
-        let (name, arrow) = (self.ahead(parenthesized), 1 + 2 * parenthesized);
+        let name = self.ahead(parenthesized);
+        let arrow = 1 + 2 * parenthesized;
         if !matches!(self.ahead(arrow), "=>" | "->") {
             return self.expression();
         }

@@ -98,7 +98,9 @@ fn blanked(source: &str, tags: &[Tag]) -> String {
 /// A text in pieces of about this length, of which each means the same alone: they begin with a line, outside of blocks,
 /// and no tag there takes white space away over its line.
 fn pieces(source: &str, tags: &[Tag], length: usize) -> Vec<Range<usize>> {
-    let (mut pieces, mut start, mut depth) = (Vec::new(), 0, 0_usize);
+    let mut pieces = Vec::new();
+    let mut start = 0;
+    let mut depth = 0_usize;
     for pair in tags.windows(2) {
         let [tag, next] = pair else { continue };
         match tag.kind {

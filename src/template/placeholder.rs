@@ -79,9 +79,11 @@ impl Placeholders {
     }
 
     fn angled<'a>(&self, text: &'a str, at: usize, open: &str, close: &str) -> Option<Placeholder<'a>> {
-        let (before, rest) = (&text[..at], &text[at + open.len()..]);
+        let before = &text[..at];
+        let rest = &text[at + open.len()..];
         let (length, _) = rest.char_indices().take(LONGEST + 1).find(|(_, c)| !is_inside(*c))?;
-        let (words, after) = (&rest[..length], rest[length..].strip_prefix(close)?);
+        let words = &rest[..length];
+        let after = rest[length..].strip_prefix(close)?;
         let is_name = words.starts_with(char::is_alphabetic) && !words.ends_with([' ', '/', ':', '-']);
         let first = words.split(' ').next()?.to_lowercase();
         let is_among = |list: &str, word: &str| list.split(' ').any(|known| known.eq_ignore_ascii_case(word));

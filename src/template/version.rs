@@ -76,7 +76,8 @@ mod tests {
         let sorted = ["1.2.3-beta1", "1.2.3-rc1", "1.2.3", "1.2.10", "1.10.0", "2"];
         for (i, a) in sorted.iter().enumerate() {
             for (j, b) in sorted.iter().enumerate() {
-                let (a, b) = (Version::parse(a).expect("a version"), Version::parse(b).expect("a version"));
+                let a = Version::parse(a).expect("a version");
+                let b = Version::parse(b).expect("a version");
                 assert_eq!(a.cmp(&b), i.cmp(&j), "{a} {b}");
             }
         }

@@ -38,7 +38,8 @@ fn all() -> &'static Files {
 fn from_checkout() -> Files {
     let package = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
     let checkout = package.ancestors().find(|folder| folder.join("Cargo.lock").exists()).unwrap_or(&package);
-    let (mut files, mut paths) = (Files::new(), FOLDERS.map(PathBuf::from).to_vec());
+    let mut files = Files::new();
+    let mut paths = FOLDERS.map(PathBuf::from).to_vec();
     while let Some(path) = paths.pop() {
         let on_disk = checkout.join(&path);
         if let Ok(content) = fs::read(&on_disk) {

@@ -90,7 +90,8 @@ pub fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Option<Tree> 
 /// The error: no thread can start.
 fn outcome(source: SourceId, text: &str) -> io::Result<Outcome> {
     on_stack(STACK, || {
-        let (mut tried, mut covered) = (text.to_owned(), Vec::new());
+        let mut tried = text.to_owned();
+        let mut covered = Vec::new();
         loop {
             match serde_yaml::from_str_with_options::<Spanned<Raw>>(&tried, options()) {
                 Ok(raw) => {

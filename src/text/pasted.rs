@@ -100,7 +100,11 @@ fn in_structure(line: &str) -> Option<(usize, char)> {
     if line.starts_with('#') || PROSE.iter().any(is_prose) {
         return None;
     }
-    let (mut quote, mut flow, mut words, mut in_value, mut last) = (None, false, false, false, None);
+    let mut quote = None;
+    let mut flow = false;
+    let mut words = false;
+    let mut in_value = false;
+    let mut last = None;
     let mut chars = line.char_indices().peekable();
     while let Some((at, c)) = chars.next() {
         let next = chars.peek().map(|(_, next)| *next);
@@ -132,7 +136,8 @@ fn in_structure(line: &str) -> Option<(usize, char)> {
 fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     static OPENS: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"[:-] +[|>][0-9+-]* *(?: #.*)?$").expect("a valid pattern"));
-    let (mut next, mut block) = (0, None);
+    let mut next = 0;
+    let mut block = None;
     text.split('\n').filter_map(move |line| {
         let start = next;
         next += line.len() + 1;
@@ -154,7 +159,8 @@ mod tests {
 
     /// The messages for a text in which `·` is a no-break space.
     fn said(text: &str) -> String {
-        let (text, diags) = (text.replace('·', "\u{a0}"), Diagnostics::new());
+        let text = text.replace('·', "\u{a0}");
+        let diags = Diagnostics::new();
         parse(SourceId(0), &text, &diags);
         diags.into_sorted().into_iter().map(|found| found.message).collect()
     }

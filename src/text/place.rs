@@ -26,7 +26,8 @@ pub fn folds(source_text: &str, span: Span, value: &str) -> Vec<usize> {
         }
         _ => raw,
     };
-    let (mut folds, mut rest) = (Vec::new(), value);
+    let mut folds = Vec::new();
+    let mut rest = value;
     for line in raw.lines().map(str::trim).filter(|line| !line.is_empty()) {
         let next = rest.trim_start();
         let gap = &rest[..rest.len() - next.len()];
@@ -105,7 +106,8 @@ fn block(source: &str, begin: usize, raw: &str, value: &str, range: &Range<usize
     // empty lines before the first text belong to the value but not to the span
     let skipped = if raw.starts_with('\n') { 0 } else { value.len() - value.trim_start_matches('\n').len() };
     let mut places = Vec::new();
-    let (mut at_value, mut at_raw) = (skipped, 0);
+    let mut at_value = skipped;
+    let mut at_raw = 0;
     let mut raw_lines = raw.split('\n');
     for (n, line) in value[skipped..].split('\n').enumerate() {
         let Some(raw_line) = raw_lines.next() else {
@@ -127,7 +129,8 @@ fn block(source: &str, begin: usize, raw: &str, value: &str, range: &Range<usize
         let (value, raw, len) = places.iter().rev().find(|(value, ..)| *value <= at)?;
         Some(raw + (at - value).min(*len))
     };
-    let (start, end) = (find(range.start)?, find(range.end)?);
+    let start = find(range.start)?;
+    let end = find(range.end)?;
     // a part that ends with its line does not reach into the next one's indent
     let end = if value[range.clone()].ends_with('\n') { end.max(start) } else { end };
     (end <= raw.len()).then_some(start..end)

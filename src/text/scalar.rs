@@ -49,7 +49,9 @@ impl FromStr for Dur {
         if !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit()) {
             return if text == "0" { Ok(Self::default()) } else { Err(ScalarError::NoUnit(text.to_owned())) };
         }
-        let (mut rest, mut total, mut largest) = (text, 0_u64, u64::MAX);
+        let mut rest = text;
+        let mut total = 0_u64;
+        let mut largest = u64::MAX;
         while !rest.is_empty() {
             let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
             let number: u64 = rest[..digits].parse().map_err(|_| bad())?;

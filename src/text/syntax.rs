@@ -82,7 +82,8 @@ fn negation(text: &str, at: Span, value: &str) -> Diagnostic {
         return finding;
     }
     // where nothing else is on the line, the rest of it belongs to the expression
-    let (start, line) = (at.start as usize, Line::around(text, at.start as usize));
+    let start = at.start as usize;
+    let line = Line::around(text, at.start as usize);
     let rest = line.from(start).split(" #").next().unwrap_or(value).trim_end();
     let is_joined = line.value_at() == start && (rest.contains("&&") || rest.contains("||"));
     let help = match value.trim_start_matches(['!', ' ']).trim_start_matches(['|', '>']) {

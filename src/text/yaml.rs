@@ -143,7 +143,8 @@ mod tests {
     #[test]
     fn long_keys_are_read_back() {
         for length in LONG_KEY - 4..LONG_KEY + 4 {
-            let (plain, script) = ("k".repeat(length), format!("{}\n", "k".repeat(length)));
+            let plain = "k".repeat(length);
+            let script = format!("{}\n", "k".repeat(length));
             let value = json!({ &plain: 1, "list": [ { &script: { "exit": 1 }, "next": 2 } ] });
             for text in [block(&value, 0), data(&value)] {
                 assert_eq!(serde_yaml_ng::from_str::<Value>(&text).ok(), Some(value.clone()), "{length}");

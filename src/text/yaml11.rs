@@ -177,7 +177,8 @@ fn size(tree: &Tree, depth: usize) -> Option<usize> {
 
 /// A map of alternating keys and values.
 fn map(items: Vec<Tree>, text: &str) -> Result<Node, Diagnostic> {
-    let (mut merged, mut own) = (Vec::new(), Vec::new());
+    let mut merged = Vec::new();
+    let mut own = Vec::new();
     let mut items = items.into_iter();
     while let (Some(key), Some(mut value)) = (items.next(), items.next()) {
         if &text[key.span.range()] == "<<" {

@@ -50,11 +50,13 @@ impl Streaming {
         patience: Duration,
     ) -> Result<Self, NoGreeting> {
         let Channel { mut input, output, errors, guard } = channel;
-        let (mut output, mut errors) = (Reader::new(output), Reader::new(errors));
+        let mut output = Reader::new(output);
+        let mut errors = Reader::new(errors);
         let nonce = ids::nonce();
         let begin = async {
             crash::point("before a bulk request");
-            let (path, fed) = (word(path.unwrap_or("")), u8::from(*fed || !stdin.is_empty()));
+            let path = word(path.unwrap_or(""));
+            let fed = u8::from(*fed || !stdin.is_empty());
             let run = format!("rf_text() {{ set -e; eval {}; }}\nrf_bulk {nonce} {path} {fed}", word(script));
             let head = format!("LC_ALL=C\n{PRELUDE}{run}; exit\n");
             let _ = input.write_all(head.as_bytes()).await;

@@ -32,7 +32,8 @@ const REAPER: &str = include_str!("assets/reaper.sh");
 impl ControlDir {
     /// Creates a folder below `parent`, after removing those of dead owners. The reaper runs `ssh` to end masters.
     pub(super) fn create(parent: &Path, ssh: &Path) -> io::Result<Self> {
-        let (namespace, pid) = (namespace()?, std::process::id());
+        let namespace = namespace()?;
+        let pid = std::process::id();
         let start = started(pid).ok_or_else(|| io::Error::other("no start time in /proc/self/stat"))?;
         reap(parent, &namespace);
         let n = MADE.fetch_add(1, Ordering::Relaxed);
@@ -113,7 +114,8 @@ mod tests {
             std::fs::DirBuilder::new().mode(mode).create(&path).expect("a folder");
             path
         };
-        let (here, pid) = (namespace().expect("a namespace"), std::process::id());
+        let here = namespace().expect("a namespace");
+        let pid = std::process::id();
         let start = started(pid).expect("our start");
         let dead = make(&format!("refloat-{here}-{pid}-{}-0", start - 1), 0o700);
         std::fs::write(dead.join("0"), "").expect("a socket");

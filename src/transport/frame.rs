@@ -88,7 +88,8 @@ fn read(line: &[u8], nonce: &str, number: u64) -> Option<Frame> {
         "C" => Frame::Cancelled { left: words.next()? != "0" },
         "D" => Frame::Done,
         "L" => {
-            let (what, run) = (words.next()?, words.next()?.to_owned());
+            let what = words.next()?;
+            let run = words.next()?.to_owned();
             let number: u64 = words.next()?.parse().ok()?;
             let restarted = words.next()? != "0";
             let len = words.next()?.parse().ok()?;
@@ -108,7 +109,8 @@ fn read(line: &[u8], nonce: &str, number: u64) -> Option<Frame> {
             let exit = words.next()?.parse().ok()?;
             let from: u64 = words.next()?.parse().ok()?;
             let to: u64 = words.next()?.parse().ok()?;
-            let (out, err) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+            let out = words.next()?.parse().ok()?;
+            let err = words.next()?.parse().ok()?;
             let flags: Vec<&str> = words.next()?.split(',').collect();
             let has = |flag: &str| flags.contains(&flag);
             Frame::Ended(WorkExit {
@@ -315,7 +317,9 @@ mod tests {
         for size in 1..=text.len() {
             let (mut far, near) = tokio::io::duplex(size);
             tokio::spawn(async move { far.write_all(text).await });
-            let (mut reader, mut block, mut all) = (Reader::new(Box::new(near)), Vec::new(), Vec::new());
+            let mut reader = Reader::new(Box::new(near));
+            let mut block = Vec::new();
+            let mut all = Vec::new();
             while !reader.before_last(b"\x04N\n", &mut block) {
                 all.extend_from_slice(&block);
                 assert!(reader.fill().await.expect("bytes"), "the mark was missed");

@@ -66,7 +66,8 @@ impl HastyTransport {
 impl Transport for HastyTransport {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         Box::pin(async move {
-            let (inner, own) = (Arc::clone(&self.inner), host.clone());
+            let inner = Arc::clone(&self.inner);
+            let own = host.clone();
             let attempt = task::spawn(async move { inner.connect(&own).await });
             let link = tokio::select! {
                 biased;

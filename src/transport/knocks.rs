@@ -60,7 +60,8 @@ impl Knocks {
 
     /// Counts a knock, or returns the time at which the next one is allowed.
     fn take(&self, address: &str) -> Option<Instant> {
-        let (now, mut debts) = (Instant::now(), self.debts.lock());
+        let now = Instant::now();
+        let mut debts = self.debts.lock();
         let paid = debts.entry(self.key(address)).or_insert(now);
         let early = paid.saturating_duration_since(now + EVERY * (BURST - 1));
         if early.is_zero() {
@@ -86,7 +87,8 @@ mod tests {
         for (address, answered, seconds) in
             [("b:22", true, 18), ("[::1]:2222", true, 18), ("b:22", false, 0), ("b:8300", true, 0)]
         {
-            let (knocks, begun) = (Knocks::new(&host, &Debts::default()), Instant::now());
+            let knocks = Knocks::new(&host, &Debts::default());
+            let begun = Instant::now();
             for _ in 0..10 {
                 knocks.turn(address).await;
                 if !answered {

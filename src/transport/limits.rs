@@ -31,7 +31,8 @@ impl Files {
         RAISED.call_once(raise);
         let limit = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
         let most = limit.saturating_sub(SPARE) / each;
-        let (before, files) = (TAKEN.fetch_add(each, Ordering::SeqCst), Self(each));
+        let before = TAKEN.fetch_add(each, Ordering::SeqCst);
+        let files = Self(each);
         if before / each < most {
             return Ok(files);
         }

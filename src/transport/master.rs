@@ -51,7 +51,8 @@ impl Master {
         command: String,
     ) -> Result<(Self, Channel), LinkError> {
         tracing::debug!("connecting; to try it yourself: {}", typed("-v", host));
-        let (files, socket) = (Files::take(OF_SSH)?, control.socket());
+        let files = Files::take(OF_SSH)?;
+        let socket = control.socket();
         let (reader, writer) = std::io::pipe().map_err(|e| LinkError::local("make a pipe", e))?;
         let log = SshLog::listen(reader)?;
         let mut ssh = process::piped(&options.ssh);
@@ -70,7 +71,8 @@ impl Master {
         let mut child = ssh.spawn().map_err(|e| LinkError::local("start ssh", e))?;
         let channel = Channel::of(&mut child)?;
         let session = Arc::new(openssh::Session::resume_mux(socket.clone().into_boxed_path(), None));
-        let (child, alone) = (tokio::sync::Mutex::new(child), tokio::sync::Mutex::new(()));
+        let child = tokio::sync::Mutex::new(child);
+        let alone = tokio::sync::Mutex::new(());
         Ok((Self { child, socket, log, session, alone, _pipe: writer, _control: control, _files: files }, channel))
     }
 
@@ -159,7 +161,9 @@ impl Master {
         else {
             return Err(LinkError::Channel { reason: "a channel without streams".to_owned() });
         };
-        let (input, output, errors) = (Box::new(input), Box::new(output), Box::new(errors));
+        let input = Box::new(input);
+        let output = Box::new(output);
+        let errors = Box::new(errors);
         Ok(Channel { input, output, errors, guard: Box::new(child) })
     }
 }
@@ -253,8 +257,10 @@ mod tests {
                 DialResult::Forbidden(why) | DialResult::Failed(why) => Some(why),
             }
         };
-        let (refused, timed_out) = ("connect failed: Connection refused", "connect failed: Connection timed out");
-        let (no_route, no_name) = ("connect failed: No route to host", "connect failed: Name or service not known");
+        let refused = "connect failed: Connection refused";
+        let timed_out = "connect failed: Connection timed out";
+        let no_route = "connect failed: No route to host";
+        let no_name = "connect failed: Name or service not known";
         let forbidden = "administratively prohibited: open failed";
         for (reasons, expected) in [
             (&[refused][..], Some("refused")),

@@ -247,7 +247,8 @@ impl Passwords {
     }
 
     async fn read(&self, source: Option<&PasswordSource>) -> Option<Read> {
-        let (source, provider) = (source?, self.provider.as_ref()?);
+        let source = source?;
+        let provider = self.provider.as_ref()?;
         let mut sources = self.sources.lock().await;
         if let Some((_, read)) = sources.iter().find(|(known, _)| known == source) {
             return Some(read.clone());

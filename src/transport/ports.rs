@@ -42,7 +42,8 @@ impl dyn HostReader + '_ {
         });
         let mut dialed: Vec<_> = at_once(dials.collect()).collect().await;
         dialed.sort_by_key(|(n, _)| *n);
-        let (mut states, mut forbidden) = (Vec::new(), Vec::new());
+        let mut states = Vec::new();
+        let mut forbidden = Vec::new();
         for (n, dialed) in dialed {
             states.push(match dialed? {
                 DialResult::Open(_) => PortStatus::Open,
@@ -164,7 +165,9 @@ mod tests {
     /// No check completes until 32 have started, so lower concurrency would hang.
     #[tokio::test]
     async fn silence_is_waited_for_all_at_once_and_of_so_many() {
-        let (barrier, asking, most) = (&Barrier::new(32), &AtomicUsize::new(0), &AtomicUsize::new(0));
+        let barrier = &Barrier::new(32);
+        let asking = &AtomicUsize::new(0);
+        let most = &AtomicUsize::new(0);
         let looks = (0..64).map(|n| -> BoxFuture<'_, _> {
             Box::pin(async move {
                 most.fetch_max(asking.fetch_add(1, Relaxed) + 1, Relaxed);

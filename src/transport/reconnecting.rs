@@ -53,9 +53,13 @@ impl Transport for ReconnectingTransport {
             let link = self.0.connect(host).await?;
             let facts = link.facts().clone();
             let line = HostConnection::new(Arc::clone(&self.0), host.clone(), link);
-            let (back, awaited, ended) = (AtomicBool::new(true), AtomicBool::new(false), AtomicBool::new(false));
+            let back = AtomicBool::new(true);
+            let awaited = AtomicBool::new(false);
+            let ended = AtomicBool::new(false);
             let told = Mutex::new(None);
-            let (name, hurried, unlocked) = (host.name.clone(), watch::Sender::default(), Mutex::new(None));
+            let name = host.name.clone();
+            let hurried = watch::Sender::default();
+            let unlocked = Mutex::new(None);
             // hosts entered by a command never forward, so that needs no notice
             let forbids = AtomicBool::new(host.connect.via != TransportKind::Ssh);
             let knocks = Knocks::new(host, &self.1);

@@ -84,7 +84,8 @@ impl RunnerLink {
         shell: String,
     ) -> Self {
         let facts = first.hello.facts.clone();
-        let (path, root) = (terms.path.clone(), first.hello.spool.clone());
+        let path = terms.path.clone();
+        let root = first.hello.spool.clone();
         let name = access.host.clone();
         let workers = BTreeSet::from_iter((!terms.only_reads).then_some(None));
         let pool = Pool::new(first, terms, Shells::new(access, facts.login.clone(), shell), PATIENCE);
@@ -155,7 +156,8 @@ impl RunnerLink {
         let user = self.user(work.user.as_deref());
         let token = self.fence(user.as_deref()).await?;
         let shared = self.shared_fence(user.as_deref()).await?;
-        let (stdin, (scratch, logs)) = (quote::stdin(&work.stdin)?, lines(work)?);
+        let stdin = quote::stdin(&work.stdin)?;
+        let (scratch, logs) = lines(work)?;
         let mut lease = self.pool.lease(&*self.opener, &user).await?;
         let spool = format!("{}/{}", lease.session.hello.spool, self.pool.run());
         let text = match work.text(&kept(&spool, &work.kept)) {
@@ -217,7 +219,8 @@ impl RunnerLink {
             [ -s "$f.e" ] && {{ [ ! -s "$f.o" ] || [ "$f.e" -nt "$f.o" ]; }}"#,
             quote::word(&record)
         );
-        let (text, stdin) = (HostCommand { script, ..HostCommand::default() }.text("")?, quote::stdin(&[])?);
+        let text = HostCommand { script, ..HostCommand::default() }.text("")?;
+        let stdin = quote::stdin(&[])?;
         let _turn = self.tailing.lock().await;
         self.open_for_requests()?;
         let mut lease = self.pool.spare(&*self.opener, &user).await?;
@@ -296,7 +299,8 @@ impl RunnerLink {
                 streams.push(Vec::new());
                 continue;
             }
-            let (head, tail) = (cap - cap / 2, cap / 2);
+            let head = cap - cap / 2;
+            let tail = cap / 2;
             let script = format!(
                 "f={}.{name}; if [ -e \"$f.h\" ]; then head -c {head} <\"$f.h\"; tail -c {tail} <\"$f\"
                 elif [ {size} -le {cap} ]; then head -c {size} <\"$f\"

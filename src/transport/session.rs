@@ -119,7 +119,8 @@ impl Session {
     pub(super) async fn greet(channel: Channel, terms: &RunnerOptions, patience: Duration) -> Result<Self, NoGreeting> {
         let Channel { mut input, output, errors, guard } = channel;
         let nonce = ids::nonce();
-        let (mut output, mut errors) = (Reader::new(output), Reader::new(errors));
+        let mut output = Reader::new(output);
+        let mut errors = Reader::new(errors);
         let head = format!(
             "set -- {nonce} {} {} {} {}\n{}\n",
             terms.run,
@@ -154,11 +155,13 @@ impl Session {
         };
         match hello {
             Ok(Some(Ok(hello))) => {
-                let (mark, mut noise) = (format!("{nonce}\n"), Kept::new(0));
+                let mark = format!("{nonce}\n");
+                let mut noise = Kept::new(0);
                 if !matches!(timeout(APART, errors.until(mark.as_bytes(), &mut noise)).await, Ok(Ok(()))) {
                     return Err(NoGreeting::unfit(MIXED.to_owned()));
                 }
-                let (fence, ahead) = (None, None);
+                let fence = None;
+                let ahead = None;
                 Ok(Self {
                     input,
                     output,
@@ -198,7 +201,8 @@ impl Session {
 
     /// Builds the next request as an `ask`.
     async fn asking(&mut self, text: &str, stdin: &str, limit: Duration) -> Result<(String, Asked), LinkError> {
-        let (number, token) = (self.next().await?, ids::nonce());
+        let number = self.next().await?;
+        let token = ids::nonce();
         let body = body(number, text, stdin, &[]);
         let request = format!("ask {number} {token} {} {}\n{body}", centis(limit), body.len());
         Ok((request, Asked { text: text.to_owned(), token, limit }))
@@ -217,7 +221,8 @@ impl Session {
         self.in_step = false;
         let begin = format!("{} B {}\n", self.nonce, self.number);
         let end = format!("\n{} {token} E {}", self.nonce, self.number);
-        let (mut out, mut err) = (Kept::new(ASK_CAP), Kept::new(ASK_CAP));
+        let mut out = Kept::new(ASK_CAP);
+        let mut err = Kept::new(ASK_CAP);
         let both = async {
             tokio::try_join!(
                 async {
@@ -242,7 +247,8 @@ impl Session {
         let exit = words.next().and_then(|w| w.parse().ok());
         let exit = exit.ok_or_else(|| LinkError::lost("unexpected reply from the host"))?;
         let timed_out = words.next() == Some("timeout");
-        let (cut_stdout, cut_stderr) = (out.truncated, err.truncated);
+        let cut_stdout = out.truncated;
+        let cut_stderr = err.truncated;
         (self.in_step, self.timed_out) = (true, timed_out);
         Ok(CommandAnswer { exit, stdout: out.bytes(), stderr: err.bytes(), timed_out, cut_stdout, cut_stderr })
     }
@@ -331,7 +337,8 @@ impl Session {
         text: &str,
         limit: Duration,
     ) -> Result<LockResult, LinkError> {
-        let (lock, number) = (self.locking(ticket, "+").await?, self.number);
+        let lock = self.locking(ticket, "+").await?;
+        let number = self.number;
         let (ask, asked) = self.asking(text, "", limit).await?;
         self.write(&(lock + &ask)).await?;
         self.ahead = Some(asked);
@@ -342,7 +349,8 @@ impl Session {
 
     /// Builds the next request as a `lock`.
     async fn locking(&mut self, ticket: &LockTicket, over: &str) -> Result<String, LinkError> {
-        let (number, owner) = (self.next().await?, ticket.owner.replace(|c: char| c.is_control(), " "));
+        let number = self.next().await?;
+        let owner = ticket.owner.replace(|c: char| c.is_control(), " ");
         Ok(format!("lock {number} {} {over} {}\n{owner}\n. {number}\n", ticket.token, owner.len() + 1))
     }
 
@@ -439,7 +447,8 @@ fn greeting(line: &[u8], nonce: &str) -> Option<Hello> {
     let [boot, machine, up, shell, names] = words.as_slice() else { return None };
     // a login name may contain spaces, but no slash
     let at = names.find(" /")?;
-    let (login, spool) = (&names[..at], &names[at + 1..]);
+    let login = &names[..at];
+    let spool = &names[at + 1..];
     let facts = LinkFacts {
         boot_id: (*boot).to_owned(),
         machine_id: if *machine == "-" { String::new() } else { (*machine).to_owned() },

@@ -95,7 +95,8 @@ impl Shells {
         user: &str,
         greet: impl Fn(Channel) -> F,
     ) -> Result<T, LinkError> {
-        let (method, open) = (self.method(), || Box::pin(self.channel(opener, user)));
+        let method = self.method();
+        let open = || Box::pin(self.channel(opener, user));
         let first = channel::answering(opener, Some(method), &open, &greet).await;
         let Err(LinkError::SudoRefused { stderr, .. }) = &first else { return first };
         let mut history = self.access.passwords.history(&self.account(user)).await;
@@ -124,7 +125,8 @@ impl Shells {
         user: &str,
         open: impl Fn() -> F,
     ) -> Result<T, LinkError> {
-        let (passwords, mut turn) = (&self.access.passwords, None);
+        let passwords = &self.access.passwords;
+        let mut turn = None;
         loop {
             let opened = open().await;
             if !matches!(opened, Err(LinkError::Password { .. })) {

@@ -124,7 +124,9 @@ impl SilentPorts {
     ) -> Result<PortSurvey, LinkError> {
         loop {
             let began = Instant::now();
-            let (mut short, mut full, mut was_blind) = (Vec::new(), Vec::new(), false);
+            let mut short = Vec::new();
+            let mut full = Vec::new();
+            let mut was_blind = false;
             for address in addresses {
                 match self.recent(vantage, address) {
                     Some(silence) if patience == PortPatience::Shared => {

@@ -268,7 +268,8 @@ mod tests {
                 Retry::No,
             ),
         ];
-        let (name, address) = ("db".to_owned(), "127.0.0.1".to_owned());
+        let name = "db".to_owned();
+        let address = "127.0.0.1".to_owned();
         let host = HostAddr { name, address, user: None, port: None, connect: crate::ConnectOptions::default() };
         for (kind, text, again) in cases {
             let (error, found) = interpret(text, &host);

@@ -160,7 +160,8 @@ impl HostWriter<'_> {
         let pipe = String::from_utf8_lossy(&made.stdout).into_owned();
         let entrance =
             self.entrance(command.user.as_deref()).ok_or_else(|| not_started("no way to its terminal".to_owned()))?;
-        let (argv, stdin) = (Some(vec![pipe.clone()]), entrance.script(command)?.into_bytes());
+        let argv = Some(vec![pipe.clone()]);
+        let stdin = entrance.script(command)?.into_bytes();
         let feed = HostCommand { argv: argv.clone(), stdin, timeout: ENTERING, secret: true, ..own(FEED) };
         let collect = HostCommand { argv, ..own(COLLECT) };
         let mut session = entrance.start(&pipe)?;

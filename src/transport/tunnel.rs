@@ -85,7 +85,8 @@ async fn forward(host: &dyn HostReader, pod: &PodContainer, port: &str) -> Resul
 pub(super) fn held(far: impl AsyncRead + AsyncWrite + Send + 'static, process: impl Send + 'static) -> DialResult {
     let (ours, near) = tokio::io::duplex(1 << 16);
     tokio::spawn(async move {
-        let ((mut answers, mut to_far), (mut requests, mut to_near)) = (tokio::io::split(far), tokio::io::split(near));
+        let (mut answers, mut to_far) = tokio::io::split(far);
+        let (mut requests, mut to_near) = tokio::io::split(near);
         let send = async {
             // a server that has stopped reading may still say why
             let _ = tokio::io::copy(&mut requests, &mut to_far).await;

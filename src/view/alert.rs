@@ -33,7 +33,9 @@ pub struct AlertFindings {
 impl AlertFindings {
     /// The findings of a runbook of which nothing has run.
     pub fn unlooked(runbook: String, verdict: AlertVerdict, reason: String) -> Self {
-        let (params, shown, said) = (IndexMap::new(), Vec::new(), Vec::new());
+        let params = IndexMap::new();
+        let shown = Vec::new();
+        let said = Vec::new();
         Self { runbook, title: None, params, verdict, reason: Some(reason), shown, said, next: None }
     }
 }

@@ -16,7 +16,8 @@ pub fn host_list(hosts: impl IntoIterator<Item = impl AsRef<str>>, width: usize)
         few => few.iter().map(|name| ([name.before, name.digits, name.after].concat(), 1)).collect(),
     });
     let more = |left: usize| if left == 0 { String::new() } else { format!(" {}", and_more(left)) };
-    let (mut list, mut left) = (String::new(), names.len());
+    let mut list = String::new();
+    let mut left = names.len();
     for (part, count) in parts {
         if !list.is_empty() {
             if list.width() + 2 + part.width() + more(left - count).len() > width {

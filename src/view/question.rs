@@ -18,7 +18,8 @@ pub struct QuestionParts {
 impl QuestionParts {
     /// Divides the pieces of a message. `None`: it is to be shown whole.
     pub fn written(pieces: &[String]) -> Option<Self> {
-        let (mut parts, mut part) = (Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+        let mut part = Vec::new();
         for pair in pieces.chunks(2) {
             let mut lines = pair[0].split('\n');
             let mut words = lines.next()?.to_owned();

@@ -38,7 +38,8 @@ impl DurationSummary {
     /// None if there are none.
     pub fn of(mut millis: Vec<u64>) -> Option<Self> {
         millis.sort_unstable();
-        let (count, slowest_millis) = (millis.len(), *millis.last()?);
+        let count = millis.len();
+        let slowest_millis = *millis.last()?;
         Some(Self { count, median_millis: millis[(count - 1) / 2], slowest_millis })
     }
 }

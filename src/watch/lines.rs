@@ -165,7 +165,8 @@ impl Lines {
             ("void", _) => self.data.clear(),
             ("at", [inode, offset]) => {
                 self.flush();
-                let (inode, size) = (inode.parse().unwrap_or(0), offset.parse().unwrap_or(0));
+                let inode = inode.parse().unwrap_or(0);
+                let size = offset.parse().unwrap_or(0);
                 self.cursor.at = LogPosition::File { inode, size, fingerprint: String::new() };
             }
             ("copy", [inode, offset]) => {

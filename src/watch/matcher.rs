@@ -120,9 +120,12 @@ impl LogMatcher {
                 .map(|entry| State { entry, holds: vec![false; hosts.len()], matches: Vec::new() })
                 .collect()
         };
-        let (expect, never) = (states(spec.expect), states(spec.never));
-        let (gaps, blind) = (vec![false; hosts.len()], vec![None; hosts.len()]);
-        let (seen, base) = (vec![None; hosts.len()], vec![None; hosts.len()]);
+        let expect = states(spec.expect);
+        let never = states(spec.never);
+        let gaps = vec![false; hosts.len()];
+        let blind = vec![None; hosts.len()];
+        let seen = vec![None; hosts.len()];
+        let base = vec![None; hosts.len()];
         let mut matcher = Self { hosts, gaps, blind, seen, base, expect, never, settle: spec.settle, held: None };
         matcher.weigh(now);
         matcher
@@ -142,7 +145,8 @@ impl LogMatcher {
             }
             if let Some(groups) = state.entry.pattern.groups(line) {
                 state.holds[h] = true;
-                let (host, line) = (host.to_owned(), line.to_owned());
+                let host = host.to_owned();
+                let line = line.to_owned();
                 state.matches.push(LineMatch { host, line, offset, at, groups, revoked: false });
                 matched = true;
             }

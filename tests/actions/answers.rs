@@ -41,7 +41,8 @@ pub(super) fn verdicts(bench: &Bench, guards: &[String]) -> Vec<(String, String)
     let mut found: BTreeMap<&str, (String, String)> = BTreeMap::new();
     for event in ran.events("guard_judged") {
         let text = |key: &str| event[key].as_str().unwrap_or_default().to_owned();
-        let (verdict, seen) = (text("verdict"), text("seen"));
+        let verdict = text("verdict");
+        let seen = text("seen");
         let worse = found.get(event["step"].as_str().expect("a step")).is_none_or(|(known, _)| known == "holds");
         if worse {
             found.insert(event["step"].as_str().expect("a step"), (verdict, seen));
@@ -54,7 +55,9 @@ pub(super) fn verdicts(bench: &Bench, guards: &[String]) -> Vec<(String, String)
 
 #[test]
 fn what_could_not_be_asked_holds_in_no_phrasing() {
-    let (port, closed, bench) = (statuses(), closed(), Bench::new());
+    let port = statuses();
+    let closed = closed();
+    let bench = Bench::new();
     std::fs::write(bench.out("text"), "here\n").expect("a file");
     let url = |status: u16| format!("http: 'http://127.0.0.1:{port}/{status}', parse: json");
     let missing = bench.out("none").display().to_string();
@@ -120,7 +123,8 @@ const LONG: &str =
 
 #[test]
 fn a_value_that_could_not_be_asked_stays_unknown_and_says_why() {
-    let (port, bench) = (statuses(), Bench::new());
+    let port = statuses();
+    let bench = Bench::new();
     let see = format!(
         "  - id: see\n    hosts: a\n    gather: {{ leader: {{ http: 'http://127.0.0.1:{port}/403', optional: true }}, none: {{ http: 'http://127.0.0.1:{port}/404', optional: true }} }}\n"
     );

@@ -62,7 +62,8 @@ fn a_pause_lasts_and_a_person_can_end_it() {
     let steps = "  - { id: said, note: before }\n  - { id: wait, pause: 1h }\n";
     let mut child = bench.command(&["run", "--output", "json", "book.yaml", "-i", "inventory.yaml"], steps);
     let mut child = child.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program starts");
-    let (mut seen, mut piece) = (String::new(), [0; 4096]);
+    let mut seen = String::new();
+    let mut piece = [0; 4096];
     let mut out = child.stdout.take().expect("a pipe");
     let opened = |line: &str| line.contains("\"step_opened\"") && line.contains("\"wait\"");
     while !seen.lines().any(opened) {

@@ -35,7 +35,9 @@ impl Boxes {
         fs::write(bench.beside("containers.conf"), limits).expect("a file");
         let path = |name: &str| bench.beside(name).display().to_string();
         let conf = format!("CONTAINERS_CONF={}", path("containers.conf"));
-        let (store, rundir, tmp) = (path("store"), path("rundir"), path("tmp"));
+        let store = path("store");
+        let rundir = path("rundir");
+        let tmp = path("tmp");
         let own = ["--runtime", "runc", "--cgroup-manager", "cgroupfs", "--events-backend", "file"];
         let places = ["--storage-driver", "vfs", "--root", &store, "--runroot", &rundir, "--tmpdir", &tmp];
         let podman = ["env", &conf, "podman"].into_iter().chain(own).chain(places).map(str::to_owned).collect();

@@ -30,7 +30,8 @@ fn reads_a_real_log_over_ssh() {
     if !tier("sshd", available()) {
         return;
     }
-    let (sshd, bench) = (Sshd::start(""), Bench::new());
+    let sshd = Sshd::start("");
+    let bench = Bench::new();
     fs::write(bench.beside("inventory.yaml"), inventory(&sshd)).expect("a file");
     unpack("raft-consul", &bench.out("consul"));
     let note = "{{outputs.see.it.state}} {{outputs.see.it.index}} {{outputs.see.it.servers[0].address}}";

@@ -16,7 +16,8 @@ fn server(answers: &'static [&'static str]) -> (u16, Receiver<String>) {
         for answer in answers {
             let (mut stream, _) = listener.accept().expect("a request");
             let mut reader = BufReader::new(stream.try_clone().expect("a stream"));
-            let (mut head, mut length) = (String::new(), 0);
+            let mut head = String::new();
+            let mut length = 0;
             while !head.ends_with("\r\n\r\n") {
                 let from = head.len();
                 assert!(reader.read_line(&mut head).expect("a line") > 0, "{head}");
@@ -79,7 +80,8 @@ fn query_is_encoded() {
     let (port, requests) = server(&[JSON, JSON]);
     let query = r#"{ query: 'sum by (job) (up{job=~"a.+"}) == 0', 'match[]': [ a&b, '{{host.name}} é' ], limit: 5, gone: '{{null}}' }"#;
     let request = |url: &str| format!("{{ url: 'http://127.0.0.1:{port}{url}', query: {query} }}");
-    let (action, probe) = (request("/q"), request("/q?x=1"));
+    let action = request("/q");
+    let probe = request("/q?x=1");
     let steps =
         format!("  - {{ hosts: a, http: {action} }}\n  - {{ hosts: a, look: {{ up: {{ http: {probe} }} }} }}\n");
     let bench = Bench::new();

@@ -61,7 +61,8 @@ fn stand_ins(bench: &Bench) -> String {
 
 /// An action, ready to be carried out.
 fn prepared(key: &str, text: &str) -> Box<dyn PreparedAction> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::default());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::default();
     let tree = text::parse(sources.add("it.yaml", text), text, &diags).expect("YAML");
     let Some(Leaf::Action(action)) = registry::decode(key, &tree, &diags) else { panic!("an action") };
     let login = StepLogin::default();
@@ -113,7 +114,8 @@ fn a_host_restarts_once_and_the_run_goes_on_there() {
     if !tier("sshd", available()) {
         return;
     }
-    let (mut sshd, bench) = (Sshd::start(""), Bench::new());
+    let mut sshd = Sshd::start("");
+    let bench = Bench::new();
     let steps = "  - id: restart\n    hosts: far\n    reboot: { within: 2m }\n  - id: after\n    hosts: far\n    run: cat /proc/sys/kernel/random/boot_id\n";
     assert!(bench.plan(&steps.replace("far", "a")).contains("restart, and be back within 2m"));
     let ran = restarting(&bench, &mut sshd, steps, true);
@@ -151,14 +153,16 @@ async fn a_restart_that_another_process_asked_for_is_found_and_not_asked_for_aga
     if !tier("sshd", available()) {
         return;
     }
-    let (mut sshd, bench) = (Sshd::start(""), Bench::new());
+    let mut sshd = Sshd::start("");
+    let bench = Bench::new();
     let ready = prepared("reboot", "within: 2m");
     let mut host = sshd.host();
     host.connect.path = Some(stand_ins(&bench));
     let run = RunId::generate();
     let routes = || RoutingTransport::new(TransportOptions::new(run.clone(), bench.beside("control")));
     let permit = || Permit::grant(UnitKey(Digest::of("restart")));
-    let (first, asked) = (routes(), bench.out("asked"));
+    let first = routes();
+    let asked = bench.out("asked");
     let link = first.connect(&host).await.expect("a link");
     {
         let writer = HostWriter::new(&*link, permit());
@@ -184,7 +188,8 @@ async fn a_copy_that_went_with_its_connection_is_made_again() {
     if !tier("sshd", available()) {
         return;
     }
-    let (sshd, bench) = (Sshd::start(""), Bench::new());
+    let sshd = Sshd::start("");
+    let bench = Bench::new();
     let place = bench.out("it");
     let ready = prepared("file", &format!("{{ path: {}, content: new, mode: \"0600\" }}", place.display()));
     fs::write(&place, "old").expect("a file");
@@ -209,7 +214,8 @@ async fn a_download_whose_link_is_lost_in_the_middle_is_begun_again() {
     if !tier("sshd", available()) {
         return;
     }
-    let (sshd, bench) = (Sshd::start(""), Bench::new());
+    let sshd = Sshd::start("");
+    let bench = Bench::new();
     let place = bench.out("much");
     let much = (0..=255).collect::<Vec<u8>>().repeat((48 << 20) / 256);
     fs::write(&place, &much).expect("a file");

@@ -54,7 +54,8 @@ fn a_server_that_dies_in_the_middle_of_a_step_is_a_note_and_no_failure() {
     let mut sshd = Sshd::start("");
     let bench = Bench::new();
     fs::write(bench.beside("inventory.yaml"), inventory(&sshd)).expect("a file");
-    let (runs, go) = (bench.out("runs"), bench.out("go"));
+    let runs = bench.out("runs");
+    let go = bench.out("go");
     let steps = "  - id: s\n    hosts: far\n    run: 'echo effect >>OUT/effects; touch OUT/runs; until [ -e OUT/go ]; do sleep 0.1; done; echo said'\n    outputs: { said: result.stdout }\n";
     let ran = std::thread::scope(|scope| {
         let run = scope.spawn(|| bench.run(steps));

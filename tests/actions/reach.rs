@@ -196,7 +196,8 @@ fn a_client_shows_its_certificate() {
         return;
     }
     let server = Mutual::start();
-    let (url, files) = (format!("https://127.0.0.1:{}/", server.port), server.files());
+    let url = format!("https://127.0.0.1:{}/", server.port);
+    let files = server.files();
     let ca = files.split(',').next().expect("ca");
     for (config, hidden) in [("", &[][..]), (HARDENED, &[]), (HARDENED, &["curl"]), (HARDENED, &["curl", "nc"])] {
         let sshd = Sshd::start(config);

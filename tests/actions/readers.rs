@@ -36,8 +36,8 @@ fn is_read_as_meant(format: &Format<'_>, program: &str) {
     let head = "runbook: a/b\nrisk: reversible\nparams: { v: { type: string } }";
     env.write("book.yaml", &format!("{head}\nsteps: [ {{ id: it, hosts: controller, edit: {edit} }} ]\n"));
     let cases = std::env::var("PROPTEST_CASES").map_or(24, |cases| cases.parse().expect("a number"));
-    let (config, edited) =
-        (ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }, Cell::new(0));
+    let config = ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() };
+    let edited = Cell::new(0);
     let tried = TestRunner::new(config).run(&(prop::sample::select(format.files), values()), |(file, value)| {
         env.write(&format!("out/{}", format.name), file);
         let ran = env.refloat(&["run", "book.yaml", "-p", &format!("v={value}")]);

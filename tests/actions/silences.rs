@@ -66,7 +66,8 @@ fn given_answer_keeps_sharing() {
 fn with_slow_host(then: &str) -> (TestEnv, TcpListener) {
     let env = TestEnv::with_runbook("").with_var("REFLOAT_LOG", "refloat=trace").with_var("TERM", "dumb");
     let witness = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let (port, go) = (witness.local_addr().expect("an address").port(), env.path("go").display().to_string());
+    let port = witness.local_addr().expect("an address").port();
+    let go = env.path("go").display().to_string();
     let hang = format!("until [ -e {go} ]; do kill -0 $PPID || exit; sleep 0.1; done");
     let inventory = format!(
         "inventory: test\ngroups: {{ web: {{ hosts: 'web-*' }} }}\nhosts:

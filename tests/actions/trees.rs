@@ -36,7 +36,8 @@ fn names(bench: &Bench) -> usize {
 #[test]
 fn a_deleted_tree_comes_back_until_a_later_run_frees_it() {
     let bench = bench();
-    let (before, outside) = (listing(&bench, "out"), listing(&bench, "out/outside"));
+    let before = listing(&bench, "out");
+    let outside = listing(&bench, "out/outside");
     bench.run(&DELETE.replace(", recursive: true", "")).failed("add recursive: true");
     let ran = bench.run(DELETE);
     ran.well(&["changed"]);
@@ -118,7 +119,8 @@ fn each_entry_gets_its_permissions_and_gets_them_back() {
     let owner = if id == 0 { 4711 } else { id };
     let wanted = format!("owner: '{owner}', file_mode: 0640, directory_mode: 0750, recursive: true");
     let step = format!("  - {{ id: it, hosts: a, permissions: {{ path: OUT/tree, {wanted} }} }}\n");
-    let (before, outside) = (listing(&bench, "out"), listing(&bench, "out/outside"));
+    let before = listing(&bench, "out");
+    let outside = listing(&bench, "out/outside");
     bench.check(&step).is(0, if id == 0 { "5 paths" } else { "4 paths" });
     let ran = bench.run(&step);
     ran.well(&["changed"]);

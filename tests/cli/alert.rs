@@ -47,7 +47,8 @@ fn write(env: &TestEnv, name: &str, head: &str, steps: &[&str]) {
 }
 
 fn alert(env: &TestEnv, instance: &str, name: &str) -> CommandOutput {
-    let (instance, name) = (format!("instance={instance}"), format!("name={name}"));
+    let instance = format!("instance={instance}");
+    let name = format!("name={name}");
     env.refloat(&["alert", "--output=json", "alertname=Full", &instance, &name, "size=1", "host=db-1"])
 }
 

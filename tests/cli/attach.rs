@@ -19,7 +19,9 @@ fn a_view_tells_what_the_run_itself_tells_from_its_first_event_to_its_end() {
         [&view, &late].iter().all(|one| one.text("out").contains("hello"))
     });
     env.touch("go");
-    let (run, view, late) = (run.end(), view.end(), late.end());
+    let run = run.end();
+    let view = view.end();
+    let late = late.end();
     assert_eq!((run.code, view.code, late.code), (Some(0), Some(0), Some(0)), "{run:?}{view:?}{late:?}");
     assert_eq!(view.out, run.out);
     assert!(!late.out.contains("of test/talk") && run.out.ends_with(&late.out), "{late:?}");

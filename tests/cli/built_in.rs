@@ -109,7 +109,8 @@ fn a_built_in_drill_needs_nothing_else() {
     let env = TestEnv::with_runbook("");
     let mut drill = env.command(&["drill", "consul/healthy", "--variant", "main", "--quiet"]);
     let output = drill.env("REFLOAT_CONSUL", consul_program().expect("Consul")).output().expect("it starts");
-    let (said, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let said = String::from_utf8_lossy(&output.stdout);
+    let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && said.contains("consul/healthy: "), "{said}\n{errors}");
 }
 

@@ -61,8 +61,8 @@ outputs:";
 #[test]
 fn mildest_recovery_comes_first() {
     let env = env();
-    let (hosts, causes) =
-        (json!([{ "server": "web-1", "up": true }]), json!({ "silent": "Look.", "crash": "", "full": null }));
+    let hosts = json!([{ "server": "web-1", "up": true }]);
+    let causes = json!({ "silent": "Look.", "crash": "", "full": null });
     let outputs = json!({
         "state": "outage", "summary": "No leader.", "hosts": hosts, "causes": causes,
         "stopped": ["web-2"], "lost": ["web-2", "web-3"],

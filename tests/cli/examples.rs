@@ -80,7 +80,8 @@ fn copies_work_under_a_new_name() {
         let env = TestEnv::new();
         env.ends(0, &format!("runbooks copy {name} team/ours")).is(0, "refloat test team/ours");
         assert_eq!(env.ends(0, "validate").err, "", "{name}");
-        let (text, tested) = (env.read("runbooks/team/ours.yaml"), env.ends(0, "test team/ours").out);
+        let text = env.read("runbooks/team/ours.yaml");
+        let tested = env.ends(0, "test team/ours").out;
         assert!(text.contains("\nrunbook: team/ours\n") && tested.starts_with("team/ours\n"), "{name}: {tested}");
         if name != "examples/replace-resource" {
             let drill = env.read("runbooks/team/tests/ours.drill.yaml");
@@ -105,7 +106,8 @@ fn wrong_names_copy_nothing() {
 
 #[test]
 fn examples_are_listed() {
-    let (list, page) = (TestEnv::new().ends(0, "runbooks").out, manual::read("docs/examples.md").text);
+    let list = TestEnv::new().ends(0, "runbooks").out;
+    let page = manual::read("docs/examples.md").text;
     assert!(list.contains("refloat runbooks copy examples/"), "{list}");
     for name in examples() {
         assert!(list.contains(&format!("\n{name} ")) && page.contains(&format!("[`{name}`]")), "{name}");

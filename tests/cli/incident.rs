@@ -150,7 +150,9 @@ const HOUR: i64 = 3_600_000;
 fn hours(all: &[(i64, &str, &str, Health)]) -> (Vec<i64>, Option<i64>) {
     let entry = |&(hour, inventories, host, state): &(i64, &str, &str, Health)| {
         let places = inventories.split(' ').flat_map(|one| places(&[one.to_owned()])).collect();
-        let (survey, summary, hosts) = ("web/survey".to_owned(), String::new(), vec![host.to_owned()]);
+        let survey = "web/survey".to_owned();
+        let summary = String::new();
+        let hosts = vec![host.to_owned()];
         IncidentEntry::Diagnosis(PastDiagnosis {
             at: Timestamp(hour * HOUR),
             ended: None,

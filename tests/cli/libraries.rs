@@ -73,7 +73,8 @@ fn every_verb_finds_a_library() {
         let written = ["greeting", "own", "script"].map(|name| env.read(&format!("out/{name}")));
         assert_eq!(written, ["from the template\n", "from the template\n", "from the script\n"], "{library}");
         let below = env.path("team/runbooks/web").display().to_string();
-        let (env, outside) = (env.with_cwd(&below), "run ../team/runbooks/web/own.yaml -i ../i.yaml");
+        let env = env.with_cwd(&below);
+        let outside = "run ../team/runbooks/web/own.yaml -i ../i.yaml";
         env.ends(0, "run common/note");
         let out = env.path("out").display().to_string();
         env.with_cwd(&out).ends(0, outside);
@@ -165,7 +166,8 @@ fn bundle_has_the_libraries() {
         env.write("team/small", "#!/bin/sh\n");
         env.ends(0, "bundle ../b.tar.gz -i ../i.yaml --binary small");
         let far = tempfile::tempdir().expect("a folder");
-        let (bundle, far) = (env.path("b.tar.gz").display().to_string(), far.path().display().to_string());
+        let bundle = env.path("b.tar.gz").display().to_string();
+        let far = far.path().display().to_string();
         assert!(env.program("tar", &["xzf", &bundle, "-C", &far, "--strip-components=1"]).capture().success());
         let env = env.with_cwd(&far);
         env.ends(0, "runbooks");

@@ -12,7 +12,8 @@ const FILE: &str = "\n  - { id: put, hosts: a, file: { path: OUT/put, content: x
 
 /// The commands that the last run offers, without `refloat` and its ID.
 fn offers(env: &LocalRun) -> Vec<String> {
-    let (report, id) = (env.report(), format!(" {}", env.id()));
+    let report = env.report();
+    let id = format!(" {}", env.id());
     let lines =
         events(&report, "run_closed")[0]["next"].as_array().expect("lines").iter().filter_map(|line| line.as_str());
     lines.filter_map(|line| Some(line.split_once(": refloat ")?.1.replace(&id, ""))).collect()
@@ -27,7 +28,8 @@ fn each_offer_after_a_failure_works() {
     let fails = "\n  - { id: canary, hosts: a, run: test -e OUT/good, undo: none, why: a test";
     let past = "\n  - { id: put, hosts: a, file: { path: OUT/put, content: x }, no_return: { path: OUT/put } }";
     let read = "\n  - { id: tell, note: '{{outputs.canary.exit}}' }";
-    let (retry, skip) = ("resume --retry-failed", "resume --skip canary");
+    let retry = "resume --retry-failed";
+    let skip = "resume --skip canary";
     let free = "undo --discard";
     let rows: [(String, &[&str]); 6] = [
         (format!("{FILE}{fails} }}"), &[retry, skip, "undo", free]),

@@ -196,7 +196,8 @@ fn every_shipped_runbook_says_what_it_needs() {
 
 #[test]
 fn the_table_fits_a_narrow_screen_and_its_texts_are_inert() {
-    let (name, at) = ("consul/failed-server-remove-offline", jiff::Timestamp::UNIX_EPOCH);
+    let name = "consul/failed-server-remove-offline";
+    let at = jiff::Timestamp::UNIX_EPOCH;
     let row = readiness::without_check(name, &["\x1b[2J".to_owned()], Readiness::NotReady, "\x1b[2J", at);
     let text =
         readiness_text(&ReadinessView::new(at, vec![row; 3]), TerminalStyle { width: 60, ..TerminalStyle::PLAIN });

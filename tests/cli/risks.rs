@@ -48,7 +48,8 @@ fn risk_changes_no_state() {
         "code": "key_ends", "hosts": ["web-1", "web-2"], "message": "A key ends.", "remedy": "Renew it.",
         "date": "2030-01-01T00:00:00Z", "figure": 2.5, "unit": "days", "spoils": ["web/force"], "accepted": null,
     }]);
-    let (diagnosis, check) = (document(&env, 0, "diagnose"), document(&env, 0, "check"));
+    let diagnosis = document(&env, 0, "diagnose");
+    let check = document(&env, 0, "check");
     assert_eq!([&diagnosis["risks"], &diagnosis["surveys"][0]["risks"], &check["surveys"][0]["risks"]], [&wanted; 3]);
     assert_eq!(check["ready"], true);
 }

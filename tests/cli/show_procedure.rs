@@ -124,7 +124,8 @@ fn is_work(step: &Value) -> bool {
 
 /// The points below each heading `On HOSTS:`, without the mention of the late steps.
 fn listed_work(shown: &str) -> Vec<String> {
-    let (mut points, mut is_on_hosts) = (Vec::<String>::new(), false);
+    let mut points = Vec::<String>::new();
+    let mut is_on_hosts = false;
     for line in shown.lines() {
         match (line.strip_prefix("  - "), points.last_mut()) {
             (Some(point), _) if is_on_hosts => points.push(point.to_owned()),
@@ -153,7 +154,8 @@ fn no_built_in_runbook_hides_a_change() {
         let listed = listed_work(&shown);
         assert_eq!(listed.len(), work.len(), "{shown}");
         for step in &work {
-            let (path, title) = (step["step"].as_str().expect("a path"), step["title"].as_str().expect("a title"));
+            let path = step["step"].as_str().expect("a path");
+            let title = step["title"].as_str().expect("a title");
             assert!(path.ends_with(title) || listed.iter().any(|point| point.contains(title)), "{title}:\n{shown}");
         }
         assert!(shown.lines().all(|line| line.chars().count() <= 80), "{shown}");

@@ -48,7 +48,8 @@ struct Fleet {
 
 impl Fleet {
     fn start(settings: &str) -> Option<Self> {
-        let (database, team) = (Postgres::start()?, Team::new(settings));
+        let database = Postgres::start()?;
+        let team = Team::new(settings);
         let mut hosts = serde_json::Map::new();
         for host in (0..=HOSTS).map(|n| format!("web-{n}")) {
             team.write(&format!("{host}/effects"), "");
@@ -60,7 +61,8 @@ impl Fleet {
         team.write("runbooks/web/count.yaml", COUNT);
         team.write("runbooks/db/look.yaml", LOOK);
         add_drill(&team, "");
-        let (tmp, orphans) = (tempfile::tempdir().expect("a folder"), HashMap::new());
+        let tmp = tempfile::tempdir().expect("a folder");
+        let orphans = HashMap::new();
         let mut fleet =
             Self { servers: Vec::new(), team, tmp, database, accepted: Vec::new(), orphans, takeovers: Vec::new() };
         fleet.servers = (0..3).map(|n| fleet.serve(n)).collect();
@@ -68,7 +70,8 @@ impl Fleet {
     }
 
     fn serve(&self, n: usize) -> Server {
-        let (store, state) = (self.database.url(), format!("state-{n}"));
+        let store = self.database.url();
+        let state = format!("state-{n}");
         let mut command =
             self.team.command(&["serve", "--listen", "127.0.0.1:0", "--store", &store, "--state", &state]);
         Server::start(command.env("TMPDIR", self.tmp.path()))
@@ -80,7 +83,8 @@ impl Fleet {
 
     /// Asks for a job of a kind, unless enough of them are open.
     fn submit(&mut self, server: usize, kind: &str) {
-        let (server, open) = (&self.servers[server], self.open());
+        let server = &self.servers[server];
+        let open = self.open();
         let count = open.iter().filter(|job| job["work"]["kind"] == kind).count();
         let is_free = |host: &String| open.iter().all(|job| job["work"]["params"]["host"] != *host);
         let job = match (kind, (1..=HOSTS).map(|n| format!("web-{n}")).find(is_free)) {
@@ -185,7 +189,8 @@ fn campaign(kills: usize) {
         state = Digest::of(state.to_string());
         usize::from_str_radix(&state.to_string()[..6], 16).expect("a number") % limit
     };
-    let (mut in_flight, mut done) = (BTreeMap::<String, usize>::new(), 0_usize);
+    let mut in_flight = BTreeMap::<String, usize>::new();
+    let mut done = 0_usize;
     while done < kills {
         fleet.submit(below(3), ["run", "run", "check", "check", "drill"][below(5)]);
         // some moments are late enough for the end of a drill
@@ -215,8 +220,11 @@ fn campaign(kills: usize) {
     println!("seed {seed}: {kills} kills; in flight: {in_flight:?}");
     println!("{} runs, {} checks, {} drills: none lost, none twice", count("run"), count("check"), count("drill"));
     fleet.takeovers.sort();
-    let (times, last) = (&fleet.takeovers, fleet.takeovers.len() - 1);
-    let (median, most, longest) = (times[last / 2], times[last * 95 / 100], times[last]);
+    let times = &fleet.takeovers;
+    let last = fleet.takeovers.len() - 1;
+    let median = times[last / 2];
+    let most = times[last * 95 / 100];
+    let longest = times[last];
     println!("{} takeovers: median {median:.1?}, 95% within {most:.1?}, longest {longest:.1?}", times.len());
 }
 

@@ -180,7 +180,8 @@ fn play(system: &System, name: &str, drift: &Drift, effect: Effect) {
     // the first host of PostgreSQL is the primary, which the outage takes
     let number = if system.name == "postgres" { 2 + dice.finish() % 2 } else { 1 + dice.finish() % 3 };
     let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::built_in(system.kit, 3) });
-    let (env, vars) = (Controller::at(&lab).patient(), lab.env().expect("the kit's variables"));
+    let env = Controller::at(&lab).patient();
+    let vars = lab.env().expect("the kit's variables");
     let mut scene = Scene { system, lab: &lab, env, host: format!("{}-{number}", system.name), vars };
     until("a healthy cluster", || scene.json("diagnose").1["state"] == "healthy");
     scene.plant(drift);

@@ -17,7 +17,8 @@ const GROUPS: [(&str, &str); 5] = [
 
 fn is_green(kit: &str) {
     let kit = kit.replace('_', "-");
-    let (system, missing) = (kit.split('-').next().expect("a name"), Kit::built_in(&kit).missing(&machine()));
+    let system = kit.split('-').next().expect("a name");
+    let missing = Kit::built_in(&kit).missing(&machine());
     if !systemd() || !tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {
         return;
     }

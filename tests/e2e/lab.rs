@@ -164,7 +164,8 @@ fn two_labs_with_the_same_addresses_do_not_see_each_other() {
     if !namespaces() {
         return;
     }
-    let (one, two) = (TestLab::up(bare(1)), TestLab::up(bare(1)));
+    let one = TestLab::up(bare(1));
+    let two = TestLab::up(bare(1));
     one.say("node-1", "echo one > ~/which");
     two.say("node-1", "echo two > ~/which");
     assert_eq!(one.hosts(), two.hosts());

@@ -51,7 +51,8 @@ fn remove(tree: &mut Value, need: Need, ids: &mut Vec<String>) {
         };
         return inside.into_iter().for_each(|one| remove(one, need, ids));
     };
-    let (name, before) = (format!("removed-{}", ids.len()), tree.clone());
+    let name = format!("removed-{}", ids.len());
+    let before = tree.clone();
     match need {
         Need::Service if tree.get("service").is_some() => tree["service"]["name"] = name.into(),
         Need::Service => {}
@@ -78,7 +79,9 @@ struct Bench<'a> {
 
 impl<'a> Bench<'a> {
     fn new(lab: &'a TestLab, area: &str) -> Self {
-        let (env, root, mut books) = (Controller::at(lab), project(""), Vec::new());
+        let env = Controller::at(lab);
+        let root = project("");
+        let mut books = Vec::new();
         for file in ["runbooks", "templates"].iter().flat_map(|folder| files(Path::new(&project(folder)))) {
             let name = file.strip_prefix(&root).expect("a file of the project").display().to_string();
             let text = fs::read_to_string(&file).expect("a text");
@@ -123,7 +126,8 @@ impl<'a> Bench<'a> {
         let report = self.json(&["report", self.check(runbook)["run"].as_str().expect("an ID")]);
         let outline = report["events"][0]["outline"].as_array().unwrap_or_else(|| panic!("{report:#}"));
         let changing = outline.iter().filter(|step| CHANGING.iter().any(|key| step["action"] == *key));
-        let (mut missed, mut lines) = (Vec::new(), String::new());
+        let mut missed = Vec::new();
+        let mut lines = String::new();
         let checks = [Need::Service, Need::Program, Need::User].map(|need| (need, self.check_without(runbook, need)));
         for path in changing.filter_map(|step| step["step"].as_str()) {
             let id = path.rsplit('/').next().expect("an ID");

@@ -32,7 +32,8 @@ fn run(hosts: u16, files: u32) -> u64 {
     command.arg(lab.inventory_path());
     let said = fs::File::create(env.path("said")).expect("a file");
     let mut child = command.stdout(said.try_clone().expect("a file")).stderr(said).spawn().expect("it starts");
-    let (mut most, begun) = (0, Instant::now());
+    let mut most = 0;
+    let begun = Instant::now();
     let status = loop {
         // the most until now; the last look before its end is a moment old
         let text = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();

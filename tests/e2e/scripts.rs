@@ -20,7 +20,8 @@ fn end(output: &str) -> String {
 
 fn passes(command: &mut Command) {
     let output = command.output().expect("a shell");
-    let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let out = String::from_utf8_lossy(&output.stdout);
+    let err = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{}\n{}", end(&out), end(&err));
 }
 

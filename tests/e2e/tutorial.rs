@@ -46,14 +46,17 @@ fn the_readme_recovers_a_cluster() {
     if !consul() {
         return;
     }
-    let (env, readme) = (TestEnv::new().folded(), manual::read("README.md").text);
+    let env = TestEnv::new().folded();
+    let readme = manual::read("README.md").text;
     let section = readme.split("\n## ").find(|section| section.starts_with("A built-in recovery")).unwrap();
     let blocks: Vec<&str> = section
         .split("```sh\n")
         .skip(1)
         .map(|rest| &rest[rest.find("refloat ").unwrap()..rest.find("```").unwrap()])
         .collect();
-    let (_lab, mut power_on, mut unblock) = (Lab(&env), Some(blocks[1]), Some(blocks[2]));
+    let _lab = Lab(&env);
+    let mut power_on = Some(blocks[1]);
+    let mut unblock = Some(blocks[2]);
     let mut terminal = Terminal::start_live(shell(&env).args(["-ec", blocks[0]]));
     while let Some(prompt) = terminal.prompt() {
         assert!(!prompt.starts_with("Look again"), "a run has failed");

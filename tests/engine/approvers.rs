@@ -55,7 +55,8 @@ impl<'d> Machine<'d> {
 
     /// refloat of somebody who logged in as one user and acts as another, as after sudo.
     fn sudo(&self, login: u32, uid: u32, line: &str) -> Command {
-        let (env, pid) = (self.0.env, self.0.child.id());
+        let env = self.0.env;
+        let pid = self.0.child.id();
         let script = format!(
             "printf {login} >/proc/self/loginuid; \
              exec nsenter -t {pid} -m -n -w setpriv --reuid {uid} --regid 100 --clear-groups ./refloat {line}"
@@ -106,7 +107,8 @@ fn two_other_people_approve_once_each() {
     let Some(machine) = Machine::of(&env) else { return };
     machine.by(BOB, "approve").is(0, "No run waits");
     let run = machine.start(ADA, &format!("{RUN} --yes --reason INC-7"));
-    let (id, approve) = (machine.waiting("run"), machine.approval());
+    let id = machine.waiting("run");
+    let approve = machine.approval();
     run.says("out", "waiting for 2 approvals from anyone with a personal login, except oncall");
     run.says("out", &format!("refloat approve {id}"));
     assert_ne!(machine.by(BOB, "report").code, Some(0), "the journal stays private");

@@ -38,7 +38,8 @@ fn a_claimed_step_waits_for_the_disk_once_for_the_journal_and_once_for_its_outpu
     if !strace() {
         return;
     }
-    let (few, many) = (fsyncs(2), fsyncs(22));
+    let few = fsyncs(2);
+    let many = fsyncs(22);
     assert!(few >= 5, "the run, its plan, two starts, its end: {few}");
     assert!(many - few <= 40, "for 20 steps {} more", many - few);
     assert!(many - few >= 20, "for 20 steps only {} more", many - few);

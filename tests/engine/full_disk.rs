@@ -52,7 +52,8 @@ fn holds(env: &LocalRun, said: &CommandOutput) -> bool {
 #[test]
 fn whichever_write_fails_nothing_runs_that_is_not_written_down() {
     for fault in ["REFLOAT_FULL_AT", "REFLOAT_SYNC_FAILS_AT"] {
-        let (mut codes, mut n) = (Vec::new(), 1);
+        let mut codes = Vec::new();
+        let mut n = 1;
         loop {
             let env = LocalRun::with(TWO);
             let mut command = env.command(&["run", "book.yaml", "-i", "inventory.yaml"]);

@@ -17,7 +17,8 @@ pub fn env(steps: &str) -> LocalRun {
     let steps = Regex::new(r"AWAIT ([\w{}.-]+)").expect("a pattern").replace_all(steps, waits);
     let env =
         LocalRun::with(&Regex::new(r"LOG ([\w{}.-]+)").expect("a pattern").replace_all(&steps, "echo $1 >>OUT/log"));
-    let (away, home) = (env.path("out/away"), env.path("home-b"));
+    let away = env.path("out/away");
+    let home = env.path("home-b");
     fs::create_dir(&home).expect("a folder");
     let command =
         format!(r#"[ env, HOME={}, sh, -c, 'test ! -e {} && exec "$@"', b ]"#, home.display(), away.display());

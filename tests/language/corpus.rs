@@ -91,7 +91,8 @@ fn every_mistake_is_reported_once_and_at_its_place() {
     let files = files();
     assert!(files.len() >= 50, "{}", files.len());
     let mut codes = BTreeSet::new();
-    let (mut non_ascii, mut several) = (0, 0);
+    let mut non_ascii = 0;
+    let mut several = 0;
     for path in &files {
         let text = fs::read_to_string(path).expect("a text");
         let intended = intended(path, &text);

@@ -33,7 +33,8 @@ fn holds(page: &str) -> Result<(), TestCaseError> {
             return Ok(());
         }
     };
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let source = sources.add("page.yaml", yaml.as_str());
     let book = runbook::parse(source, &sources, &diags);
     if let Some(book) = &book {
@@ -72,7 +73,8 @@ fn any_page_gives_a_valid_runbook_with_all_of_its_words() {
         let first = parts.next().unwrap_or_default().to_owned();
         parts.enumerate().fold(first, |page, (n, part)| {
             let gap = |is_needed: bool| if is_needed { " " } else { "" };
-            let (before, after) = (page.ends_with(char::is_alphanumeric), part.starts_with(char::is_alphanumeric));
+            let before = page.ends_with(char::is_alphanumeric);
+            let after = part.starts_with(char::is_alphanumeric);
             format!("{page}{}w{n}x{}{part}", gap(before), gap(after))
         })
     });
@@ -163,7 +165,8 @@ fn yaml(page: &str) -> String {
 }
 
 fn findings(yaml: &str) -> Vec<Diagnostic> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let source = sources.add("page.yaml", yaml);
     if let Some(book) = runbook::parse(source, &sources, &diags) {
         runbook::validate(&book, &sources, &TemplateFiles::new(), None, &diags);

@@ -22,7 +22,8 @@ fn book(step: &str) -> String {
 }
 
 fn findings(step: &str, inventory: Option<&str>) -> Vec<Diagnostic> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let inventory = inventory.map(|text| sources.add("inventory", text));
     let inventory = inventory.and_then(|id| Inventory::from_sources(&[(id, PathBuf::new())], &sources, &diags));
     let source = sources.add("book", book(step));
@@ -303,7 +304,8 @@ fn sh_raises_no_alarm() {
 
 #[test]
 fn stored_plan_with_slips_still_opens() {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let given =
         OperatorInputs { params: &[], written: None, limit: None, dry: false, env: &|_| None, secrets: &|_| Ok(None) };
     let hosts = sources.add("inventory", "inventory: a\nhosts: { a: }");

@@ -32,7 +32,8 @@ fn place(text: &str) -> Option<String> {
 
 /// A folder with all files of the documentation, and their names.
 fn files() -> (TestEnv, Vec<String>) {
-    let (env, mut names) = (TestEnv::with_runbook(""), Vec::new());
+    let env = TestEnv::with_runbook("");
+    let mut names = Vec::new();
     let write = |name: &str, text: &str| {
         fs::create_dir_all(env.path(name).parent().expect("a folder")).expect("a folder");
         env.write(name, text);
@@ -229,7 +230,8 @@ fn missing<'a>(keys: impl IntoIterator<Item = &'a String>, text: &str) -> Vec<&'
 
 #[test]
 fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
-    let (env, none) = (TestEnv::with_runbook(""), [] as [&String; 0]);
+    let env = TestEnv::with_runbook("");
+    let none = [] as [&String; 0];
     let runbook = keys(&env, "runbook");
     assert!(runbook.len() > 100, "{runbook:?}");
     let reference = manual::read("docs/keys.md").text + &manual::read("docs/language.md").text;
@@ -263,10 +265,8 @@ fn environment_variables_are_listed() {
     let names = |pattern: &Regex, text: &str| -> BTreeSet<String> {
         pattern.captures_iter(text).map(|found| found[1].to_owned()).collect()
     };
-    let (code, page) = (
-        sources(&root().join("src")) + &sources(&root().join("runbooks/kits")),
-        manual::read("docs/environment.md").text,
-    );
+    let code = sources(&root().join("src")) + &sources(&root().join("runbooks/kits"));
+    let page = manual::read("docs/environment.md").text;
     assert_eq!(names(&own, &page), names(&own, &code), "docs/environment.md lists refloat's own variables");
     let others = names(&read, &code);
     assert!(others.len() > 10, "{others:?}");
@@ -289,7 +289,8 @@ fn reason_codes_are_listed() {
 
 #[test]
 fn readme_links_every_section() {
-    let (readme, contents) = (manual::read("README.md").text, manual::read("docs/SUMMARY.md").text);
+    let readme = manual::read("README.md").text;
+    let contents = manual::read("docs/SUMMARY.md").text;
     for section in contents.lines().skip(1).filter_map(|line| line.strip_prefix("# ")) {
         assert!(readme.contains(&format!("](docs/SUMMARY.md#{})", anchor(section))), "{section}");
     }

@@ -53,12 +53,14 @@ fn files(path: &Path, all: &mut Vec<(String, String)>) {
 
 #[test]
 fn only_one_section_has_the_prefix_form() {
-    let (search, mut all) = (Search::new(), Vec::new());
+    let search = Search::new();
+    let mut all = Vec::new();
     for path in ["runbooks", "src/cli/commands/new", "docs", "README.md"] {
         files(&root().join(path), &mut all);
     }
     assert!(all.len() > 80, "{}", all.len());
-    let (mut found, mut described) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut described = 0;
     for (name, text) in &all {
         let (before, rest) = text.split_once(SECTION).unwrap_or((text, ""));
         let (section, after) = rest.split_once("\n#").unwrap_or((rest, ""));

@@ -30,7 +30,8 @@ fn commands() -> String {
 
 /// A page with the table of sizes between its marks.
 fn limits(page: &str) -> String {
-    let (begin, end) = ("<!-- limits -->\n", "<!-- end of limits -->");
+    let begin = "<!-- limits -->\n";
+    let end = "<!-- end of limits -->";
     let (before, rest) = page.split_once(begin).expect("the first mark");
     let (_, after) = rest.split_once(end).expect("the second mark");
     [before, begin, &refloat::cli::limits(), end, after].concat()

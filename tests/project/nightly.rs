@@ -85,7 +85,8 @@ fn worlds_run_every_consul_runbook() {
 
 #[test]
 fn results_name_each_piece_at_most_once() {
-    let (results, mut pieces) = (text("tests/nightly.tsv"), pieces());
+    let results = text("tests/nightly.tsv");
+    let mut pieces = pieces();
     for name in results.lines().skip(1).filter_map(|row| row.split('\t').nth(2)) {
         let at = pieces.iter().position(|(piece, _)| piece == name);
         pieces.remove(at.unwrap_or_else(|| panic!("{name} is no piece, or has two results")));

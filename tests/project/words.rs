@@ -45,7 +45,8 @@ fn a_plan_shows_no_secret_of_params_or_vars() {
 
 #[test]
 fn validate_says_what_it_could_not_check() {
-    let (env, words) = (setup(NOTE), "Host and group names were not checked: add -i INVENTORY");
+    let env = setup(NOTE);
+    let words = "Host and group names were not checked: add -i INVENTORY";
     assert!(env.line("validate r.yaml").capture().out.contains(words));
     assert!(!env.line("validate r.yaml -i i.yaml").capture().out.contains(words));
 }

@@ -79,7 +79,8 @@ fn form(page: &str, action: &str) -> String {
 fn alert_leads_to_its_host_and_a_run() {
     let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\n");
     let team = prepare(team);
-    let (server, alerts) = (team.serve(&[]), [full("web-2:9100", "/srv")]);
+    let server = team.serve(&[]);
+    let alerts = [full("web-2:9100", "/srv")];
     assert_eq!(post(&server, "chris", "firing", &alerts).json()["jobs"], json!([]), "no diagnosis");
     let alert = looked(&server, 1).remove(0);
     assert_eq!(
@@ -87,7 +88,8 @@ fn alert_leads_to_its_host_and_a_run() {
         (&json!("present"), &json!({ "host": "web-2", "mount": "/srv" }))
     );
     assert!(team.path("web-2/full").exists() && !team.path("web-1/looks").exists());
-    let (board, path) = (page(&server, "vera", "/"), path(&alert));
+    let board = page(&server, "vera", "/");
+    let path = path(&alert);
     assert!(board.contains("Full (web-2, /srv)") && board.contains("1 firing alert"), "{board}");
     assert!(!board.contains("no cause so far") && !board.contains("All clear"), "{board}");
     let message = inbox.message("Alert Full (web-2, /srv) on default: symptom present");
@@ -126,7 +128,8 @@ fn later_start_is_a_new_alert() {
     let team = prepare(Team::new(""));
     let server = team.serve(&[]);
     let tell = |status: &str, starts: u8, ends: Option<u8>| {
-        let (mut alert, at) = (full("web-2", "/srv"), |hour: u8| format!("2026-01-05T{hour:02}:00:00Z"));
+        let mut alert = full("web-2", "/srv");
+        let at = |hour: u8| format!("2026-01-05T{hour:02}:00:00Z");
         (alert["startsAt"], alert["endsAt"]) = (json!(at(starts)), json!(ends.map(at)));
         post(&server, "chris", status, &[alert]).json();
     };
@@ -164,7 +167,8 @@ fn ended_alert_hides_the_inventory_without_its_host() {
 fn repeated_alert_gets_a_look_after_a_mended_file() {
     let team = prepare(Team::new(""));
     team.write("runbooks/web/full.yaml", &FULL.replace("run: rm", "hosts: nobody, run: rm"));
-    let (server, alerts) = (team.serve(&[]), [full("web-2", "/srv")]);
+    let server = team.serve(&[]);
+    let alerts = [full("web-2", "/srv")];
     for verdict in ["invalid", "present"] {
         post(&server, "chris", "firing", &alerts).json();
         assert_eq!(looked(&server, 1)[0]["verdict"], verdict);
@@ -184,7 +188,8 @@ fn hostile_labels_do_nothing() {
     alerts[0]["labels"]["<script>"] = json!("</dd><script>alert(1)</script>");
     post(&server, "chris", "firing", &alerts).json();
     for alert in looked(&server, alerts.len()) {
-        let (shown, mount) = (page(&server, "ruth", &path(&alert)), &alert["labels"]["mountpoint"]);
+        let shown = page(&server, "ruth", &path(&alert));
+        let mount = &alert["labels"]["mountpoint"];
         let expected = match refused.iter().find(|(value, _)| mount == value) {
             Some((_, why)) => {
                 assert!(shown.contains(why) && shown.contains("Nothing has run"), "{shown}");
@@ -198,7 +203,8 @@ fn hostile_labels_do_nothing() {
         assert!(!shown.contains("<img") && !shown.contains("<script>"), "{shown}");
     }
     assert!(["/", "/alerts"].iter().all(|path| !page(&server, "ruth", path).contains("<img")));
-    let (mut seen, mut accepted) = (looks(&team), accepted);
+    let mut seen = looks(&team);
+    let mut accepted = accepted;
     seen.sort();
     accepted.sort_unstable();
     assert_eq!(seen, accepted);
@@ -222,7 +228,8 @@ fn roles_limit_the_reach_of_an_alert() {
     let roles = "  - { users: [april], may: [check], inventories: [test] }\n";
     let team = prepare(Team::new(&format!("{roles}inventories: {{ prod: inventory.yaml, test: test.yaml }}\n")));
     team.write("test.yaml", &team.read("inventory.yaml").replace("web-2", "web-3"));
-    let (server, alerts) = (team.serve(&[]), [full("web-2", "/srv")]);
+    let server = team.serve(&[]);
+    let alerts = [full("web-2", "/srv")];
     post(&server, "vera", "firing", &alerts).refused(403, "lacks the role `check`");
     post(&server, "dora", "firing", &alerts).json();
     assert!(firing(&server).is_empty(), "her roles are in another area");
@@ -333,7 +340,8 @@ fn mute_holds_the_message_back() {
 fn slow_look_ends_and_old_alert_goes() {
     let team = prepare(Team::new("watch: { timeout: 1s }\njobs: { keep: 1s }\n"));
     team.write("web-2/hold", "");
-    let (server, alerts) = (team.serve(&[]), [full("web-2", "/srv")]);
+    let server = team.serve(&[]);
+    let alerts = [full("web-2", "/srv")];
     post(&server, "chris", "firing", &alerts).json();
     let alert = looked(&server, 1).remove(0);
     let shown = page(&server, "ruth", &path(&alert));
@@ -419,7 +427,8 @@ fn storm_loses_no_alert() {
 #[test]
 fn controllers_share_an_alert() {
     let Some(postgres) = Postgres::start() else { return };
-    let (team, store) = (prepare(Team::new("")), postgres.url());
+    let team = prepare(Team::new(""));
+    let store = postgres.url();
     let mut servers = vec![team.serve(&["--store", &store]), team.serve(&["--store", &store])];
     for server in &servers {
         post(server, "chris", "firing", &[full("web-2", "/srv")]).json();

@@ -77,7 +77,8 @@ fn every_error_is_json_and_says_what_is_wrong() {
 
 #[test]
 fn pages_have_each_item_once() {
-    let (team, names) = (Team::new(""), ["web/a", "web/b", "web/c"]);
+    let team = Team::new("");
+    let names = ["web/a", "web/b", "web/c"];
     for name in names {
         runbook(&team, name, ASKS);
     }

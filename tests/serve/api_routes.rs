@@ -138,14 +138,16 @@ fn scene() -> (Team, Server, Vec<Case>) {
 #[test]
 fn each_route_is_tried_with_each_role_another_area_and_no_token() {
     let (_team, server, cases) = scene();
-    let (document, mut documented) = (server.get("vera", "/openapi.json").json(), BTreeSet::new());
+    let document = server.get("vera", "/openapi.json").json();
+    let mut documented = BTreeSet::new();
     for (route, methods) in document["paths"].as_object().expect("paths") {
         documented.extend(methods.as_object().expect("methods").keys().map(|it| (it.to_uppercase(), route.as_str())));
     }
     let tried: BTreeSet<_> = cases.iter().map(|case| (case.method.to_owned(), case.route)).collect();
     assert_eq!(documented, tried, "each route needs a case");
     for case in &cases {
-        let (path, body) = (case.fill(case.route), case.body.as_ref().map(Value::to_string).unwrap_or_default());
+        let path = case.fill(case.route);
+        let body = case.body.as_ref().map(Value::to_string).unwrap_or_default();
         let anonymous = server.send(case.method, &format!("/api/v1{path}"), &[], &body);
         anonymous.expect("an answer").refused(401, "{\"error\":");
         server.api("nobody", case.method, &path, &body).expect("an answer").refused(401, "{\"error\":");
@@ -215,7 +217,9 @@ fn install() -> Result<PathBuf, String> {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("schemathesis");
     let lock = File::create(folder.with_extension("lock")).expect("a file");
     lock.lock().expect("locked");
-    let (python, pinned, installed) = (folder.join("bin/python"), source("requirements.txt"), folder.join("installed"));
+    let python = folder.join("bin/python");
+    let pinned = source("requirements.txt");
+    let installed = folder.join("installed");
     if !python.exists() || fs::read(&installed).ok() != fs::read(&pinned).ok() {
         succeed(Command::new("python3").args(["-m", "venv", "--clear"]).arg(&folder))?;
         succeed(Command::new(&python).args(["-m", "pip", "install", "--quiet", "--no-compile", "-r"]).arg(&pinned))?;

@@ -17,7 +17,8 @@ use crate::support::{diagnosis, until};
 
 /// A chat on loopback: the settings that notify it, and the texts that it gets.
 fn chat() -> (String, Receiver<String>) {
-    let (listener, (sender, texts)) = (TcpListener::bind("127.0.0.1:0").expect("a port"), channel());
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let (sender, texts) = channel();
     let settings =
         format!("notify: {{ chat: {{ slack: {{ url: 'http://{}/' }} }} }}\n", listener.local_addr().expect("bound"));
     std::thread::spawn(move || {
@@ -61,7 +62,8 @@ fn alert_leads_to_the_filled_in_form() {
     let hosts = json!([{ "server": "web-2", "running": false }]);
     diagnosis::found(&team, &json!({ "state": "outage", "summary": "<Down>.", "stopped": ["web-2"], "hosts": hosts }));
     let servers = [team.serve(&[]), team.serve(&[])];
-    let (server, firing) = (&servers[0], alert("firing", &json!({ "alertname": "WebDown" })));
+    let server = &servers[0];
+    let firing = alert("firing", &json!({ "alertname": "WebDown" }));
     server.post("vera", "/alerts", &firing).refused(403, "lacks the role `check`");
     server.post("chris", "/alerts", &alert("firing", &json!({ "refloat_inventory": "prod" }))).refused(404, "default");
     server.post("chris", "/alerts", &alert("firing", &json!({ "refloat_area": "wbe" }))).refused(404, "`wbe`");

@@ -463,7 +463,8 @@ fn run_overtakes_a_failed_check() {
 
 #[tokio::test]
 async fn undecodable_reading_is_unknown() {
-    let (team, clock) = (Team::bare(), Arc::new(SystemClock::default()));
+    let team = Team::bare();
+    let clock = Arc::new(SystemClock::default());
     let journal = Journal::open(&team.path("state"), clock, Redactor::default()).expect("a journal");
     let mut reading = SurveyReading::failed(&["prod.yaml".to_owned()], "app/survey", "", Timestamp(5));
     reading.found.state = Health::Outage;
@@ -479,7 +480,8 @@ async fn undecodable_reading_is_unknown() {
 fn incident_has_a_page() {
     let (team, _bot, mut pager) = site(&format!("{QUICKLY}\napprovals: [{{ areas: [app] }}]"));
     set(&team, "production", "outage");
-    let (server, subject) = (team.serve(&[]), json!({ "runbook": "app/mend", "inventory": "production" }));
+    let server = team.serve(&[]);
+    let subject = json!({ "runbook": "app/mend", "inventory": "production" });
     check(&server, "production", "app/mend");
     pager.message("Outage");
     assert_has(&page(&server, "vera", CLUSTER), "for under 1 min");
@@ -558,7 +560,8 @@ fn limits_and_mutes_keep_the_pager_quiet() {
 fn waiting_question_is_repeated() {
     let (team, mut bot, _pager) = site("watch: { for: 0s, trouble: 1s, remind: 1s }\napprovals: [{ areas: [app] }]");
     set(&team, "production", "outage");
-    let (server, subject) = (team.serve(&[]), json!({ "runbook": "app/mend", "inventory": "production" }));
+    let server = team.serve(&[]);
+    let subject = json!({ "runbook": "app/mend", "inventory": "production" });
     let plan = server.post("ruth", "/plans", &subject).json();
     server.post("ruth", "/runs", &json!({ "subject": subject, "plan": plan["plan"] })).json();
     assert_eq!(bot.message("Reminder: app/mend waits")["key"], bot.message("waits for approval")["key"]);
@@ -577,8 +580,9 @@ fn alerts_outlast_a_move() {
     let server = team.serve(&[]);
     check(&server, "production", "app/mend");
     check(&server, "staging", "app/mend");
-    let (paged, blocked, id) =
-        (pager.message("Outage"), bot.message("is not ready"), becomes(&server, "outage")["id"].take());
+    let paged = pager.message("Outage");
+    let blocked = bot.message("is not ready");
+    let id = becomes(&server, "outage")["id"].take();
     drop(server);
     team.write("new/serve.yaml", &team.read("serve.yaml").replace("staging.yaml", "stage.yaml"));
     for file in ["key", "runbooks", "production.yaml", "staging.yaml"] {
@@ -639,8 +643,8 @@ fn board_lists_only_what_applies() {
     );
     let server = team.serve(&[]);
     server.wait_for("/board", |board| board["clusters"][0]["survey"] == "consul/survey");
-    let (board, cluster) =
-        (page(&server, "vera", "/"), page(&server, "vera", "/cluster?inventory=default&survey=consul/survey"));
+    let board = page(&server, "vera", "/");
+    let cluster = page(&server, "vera", "/cluster?inventory=default&survey=consul/survey");
     assert!(board.contains("db/health") && !board.contains("postgres") && !board.contains("single-server"), "{board}");
     assert!(cluster.contains("consul/single-server-restart") && !cluster.contains("consul/members"), "{cluster}");
 }

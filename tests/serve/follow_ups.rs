@@ -40,7 +40,8 @@ fn shown(server: &Server, who: &str, run: &str) -> String {
 
 /// Answers the open question of a run. Returns its message.
 fn answer(server: &Server, run: &str, text: &str) -> String {
-    let (path, mut asked) = (format!("/runs/{run}"), Value::Null);
+    let path = format!("/runs/{run}");
+    let mut asked = Value::Null;
     until("the answer counts", || {
         asked = server.wait_for(&path, |run| run["question"].is_object())["question"].take();
         let answer = json!({ "question": asked["question"], "text": text });
@@ -64,7 +65,8 @@ fn a_failed_run_is_retried_skipped_and_undone() {
     let server = team.serve(&[]);
     let run = server.start_run("ruth", "web/edit");
     assert_eq!(state(&server, &run), "failed");
-    let (runner, reader) = (shown(&server, "ruth", &run), shown(&server, "chris", &run));
+    let runner = shown(&server, "ruth", &run);
+    let reader = shown(&server, "chris", &run);
     for button in [">Retry<", r#"name="retry_failed""#, ">Skip the step…<", ">Undo…<", ">Run again<"] {
         assert!(runner.contains(button) && !reader.contains(button), "{button}: {runner}");
     }
@@ -199,7 +201,8 @@ fn secrets_of_two_people_reach_only_the_host() {
     let first = team.serve(&words);
     let run = first.start_run("ruth", "web/unseal");
     // the first server has the run
-    let (second, path) = (team.serve(&words), format!("/runs/{run}"));
+    let second = team.serve(&words);
+    let path = format!("/runs/{run}");
     assert_eq!(second.wait_for(&path, |run| run["question"].is_object())["question"]["sensitive"], true);
     assert!(page(&second, "ruth", &path).contains("type=\"password\""));
     let typed =

@@ -141,7 +141,8 @@ fn two_servers_tell_once_that_a_gate_waits_and_once_that_it_is_over() {
     let address = chat.local_addr().expect("an address");
     let team =
         Team::new(&format!("notify:\n  chat: {{ slack: {{ url: 'http://{address}/hook' }}, only: approval }}\n"));
-    let (server, _other) = (team.serve(&[]), team.serve(&[]));
+    let server = team.serve(&[]);
+    let _other = team.serve(&[]);
     let run = server.start_run("ruth", "web/restart");
     answer(&server, "ruth", &run, 1, "web").json();
     let first = next_message();
@@ -157,7 +158,8 @@ fn two_servers_tell_once_that_a_gate_waits_and_once_that_it_is_over() {
 fn another_server_can_cancel_an_interrupted_run_but_cannot_continue_it() {
     let team = Team::new("");
     team.write("staging.yaml", &team.read("inventory.yaml"));
-    let (server, staging) = (team.serve(&[]), team.serve(&["-i", "staging.yaml"]));
+    let server = team.serve(&[]);
+    let staging = team.serve(&["-i", "staging.yaml"]);
     let run = server.start_run("ruth", "web/restart");
     answer(&staging, "ruth", &run, 1, "web").refused(409, "continue it where it was started");
     drop(server);

@@ -79,7 +79,8 @@ fn outage_ends_while_its_host_stays_away() {
     let outage = inbox.message("Outage: gone is unreachable");
     fs::remove_file(team.path("web-1/down")).expect("a file");
     check(&server, "web/fix");
-    let (over, rest) = (inbox.message("the outage on default is over"), inbox.message("gone is unreachable: web/fix"));
+    let over = inbox.message("the outage on default is over");
+    let rest = inbox.message("gone is unreachable: web/fix");
     assert_eq!((&over["status"], &over["key"]), (&json!("resolved"), &outage["key"]));
     assert_eq!((&rest["status"], &rest["topics"]), (&json!("firing"), &json!(["unreachable"])));
     assert_ne!(rest["key"], outage["key"]);

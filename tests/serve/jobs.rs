@@ -260,7 +260,8 @@ echo '{"web": ["web-1"], "_meta": {"hostvars": {"web-1": {"ansible_connection": 
 "#;
     team.write("hosts.sh", program);
     fs::set_permissions(team.path("hosts.sh"), fs::Permissions::from_mode(0o755)).expect("set");
-    let (server, subject) = (team.serve(&["-i", "hosts.sh"]), json!({ "runbook": "web/slow" }));
+    let server = team.serve(&["-i", "hosts.sh"]);
+    let subject = json!({ "runbook": "web/slow" });
     let plan = server.post("ruth", "/plans", &subject).json();
     let job = server.post("ruth", "/runs", &json!({ "subject": subject, "plan": plan["plan"] })).json();
     let end = ended(&server, &job);
@@ -343,7 +344,8 @@ fn only_the_interrupted_drill_is_repeated_and_its_lab_is_removed() {
     if !namespaces() {
         return;
     }
-    let (team, tmp) = (team(""), tempfile::tempdir().expect("a folder"));
+    let team = team("");
+    let tmp = tempfile::tempdir().expect("a folder");
     add_drill(&team, "variants: [ { name: other } ]\n");
     let serve = || Server::start(team.command(&["serve", "--listen", "127.0.0.1:0"]).env("TMPDIR", tmp.path()));
     let server = serve();
@@ -367,7 +369,8 @@ fn a_cancelled_drill_removes_its_lab() {
     if !namespaces() {
         return;
     }
-    let (team, tmp) = (team(""), tempfile::tempdir().expect("a folder"));
+    let team = team("");
+    let tmp = tempfile::tempdir().expect("a folder");
     add_drill(&team, "");
     team.write(
         "runbooks/lab/mend.yaml",
@@ -391,7 +394,8 @@ fn a_cancelled_drill_removes_its_lab() {
 #[test]
 fn a_schedule_does_not_overlap_itself() {
     let team = team("schedules:\n  often: { cron: '@every 1s', check: web/probe }\n");
-    let (server, other) = (team.serve(&[]), team.serve(&[]));
+    let server = team.serve(&[]);
+    let other = team.serve(&[]);
     until("three slots are skipped", || (server.output() + &other.output()).matches("often skips").count() >= 3);
     let jobs = server.get("vera", "/jobs").json()["jobs"].take();
     assert!(jobs[0]["by"] == "schedule often" && jobs[1].is_null(), "{jobs}");
@@ -415,7 +419,8 @@ async fn missed_slots_are_caught_up_once_and_a_new_schedule_waits() {
   new: { cron: '0 9 29 2 *', check: web/restart }
 jobs: { checks: 1 }",
     );
-    let (server, _other) = (team.serve(&[]), team.serve(&[]));
+    let server = team.serve(&[]);
+    let _other = team.serve(&[]);
     let clock = std::sync::Arc::new(refloat::base::clock::SystemClock::default());
     let journal = refloat::journal::Journal::open(&team.path("state"), clock, Redactor::default());
     rewind(&journal.expect("a journal"), &team, "old").await;

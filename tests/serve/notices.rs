@@ -46,7 +46,8 @@ impl Inbox {
     }
 
     pub(super) fn on(listener: TcpListener) -> Self {
-        let ((sender, new), refuses) = (channel(), Arc::new(AtomicBool::new(false)));
+        let (sender, new) = channel();
+        let refuses = Arc::new(AtomicBool::new(false));
         let inbox = Self { new, all: Vec::new(), refuses: Arc::clone(&refuses) };
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -102,7 +103,8 @@ fn failure_end_and_duties_are_told() {
     team.write("runbooks/web/fix.yaml", FIX);
     let server = team.serve(&[]);
     let run = server.start_run("ruth", "web/fix");
-    let (failed, owed) = (inbox.message("web/fix on default: failed"), inbox.message(": 1 pending fence"));
+    let failed = inbox.message("web/fix on default: failed");
+    let owed = inbox.message(": 1 pending fence");
     assert_eq!((&failed["status"], &failed["topics"]), (&json!("firing"), &json!(["run", "failure"])));
     assert!(failed["text"].to_string().contains(&format!("{}/runs/{run}", server.url)), "{failed}");
     assert_eq!(owed["hosts"], json!(["gone"]));

@@ -144,7 +144,8 @@ fn no_built_in_runbook_of_a_system_lacks_a_param() {
 #[test]
 fn destructive_built_in_runbook_starts_only_with_a_line() {
     let team = with_consul("");
-    let (server, settings) = (team.serve(&[]), team.read("serve.yaml"));
+    let server = team.serve(&[]);
+    let settings = team.read("serve.yaml");
     for line in [RULE, NAMED] {
         force(&server, "default").refused(403, line);
         assert!(page(&server, "ruth", &format!("/runbooks/{FORCE}")).contains(line));
@@ -262,7 +263,8 @@ fn queue_again(team: &Team, job: &Value) -> Value {
     tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
         let clock = Arc::new(SystemClock::default());
         let journal = Journal::open(&team.path("state"), clock, Redactor::default()).expect("a journal");
-        let (old, new) = (job["id"].as_str().expect("an ID"), RunId::generate().to_string());
+        let old = job["id"].as_str().expect("an ID");
+        let new = RunId::generate().to_string();
         let kinds = [journal.kinds("open job").await.expect("read"), journal.kinds("ended job").await.expect("read")];
         for kind in kinds.concat() {
             let Some(mut record) = journal.get(&kind, old).await.expect("read") else { continue };
@@ -314,7 +316,8 @@ fn cluster_keeps_its_recoveries_without_its_inventory() {
 
 #[test]
 fn group_of_another_name_gets_the_runbooks_but_no_check() {
-    let (named, hooked) = (with_group("consul_instances", ""), with_group("core", ""));
+    let named = with_group("consul_instances", "");
+    let hooked = with_group("core", "");
     add_hook(&hooked);
     for (team, group) in [(named, "consul_instances"), (hooked, "core")] {
         let server = team.serve(&[]);
@@ -336,8 +339,10 @@ fn runbook_that_escapes_a_rule_is_a_warning() {
     let words = "one person can start the destructive runbook ops/wipe on hosts of default that `approvals` protects";
     let gate = "{ id: sure, confirm: { message: Sure?, approvers: 1 } }";
     let pick = |from: &str| format!("{{ pick: {{ one: {{ from: {from}, lowest: host.name }} }} }}, {}", wipe("one"));
-    let (flag, all) = ("params: { ask: { type: bool, default: false } }", Some("node-1, node-2, node-3"));
-    let (when, first) = ("when: params.ask", wipe("node-1"));
+    let flag = "params: { ask: { type: bool, default: false } }";
+    let all = Some("node-1, node-2, node-3");
+    let when = "when: params.ask";
+    let first = wipe("node-1");
     let part = "runbook: ops/clear\nrisk: reversible\nparams: { them: { type: hosts } }";
     team.write("runbooks/ops/clear.yaml", &format!("{part}\nsteps: [ {} ]\n", wipe("them")));
     let uses = |hosts: &str| format!("{{ use: {{ runbook: ops/clear, params: {{ them: {hosts} }} }} }}");
@@ -376,7 +381,8 @@ fn dangling_link_keeps_the_restriction() {
     team.write("serve.yaml", &team.read("serve.yaml").replace(", areas: [db]", ""));
     for link in ["runbooks", "runbooks/web"] {
         symlink("gone", team.path(link)).expect("linked");
-        let (server, words) = (team.serve(&[]), format!("read the folder {link}:"));
+        let server = team.serve(&[]);
+        let words = format!("read the folder {link}:");
         force(&server, "default").refused(403, RULE);
         assert!(page(&server, "ruth", "/").contains(&words));
         assert!(team.refloat(&["validate"]).all().contains(&words));

@@ -59,7 +59,8 @@ fn each_route_is_tried_with_each_role() {
     let run = server.get("vera", "/runs").json()["runs"][0]["run"].as_str().expect("an ID").to_owned();
     let job = location(&send(&server, "chris", "POST", "/checks", "")).to_owned();
 
-    let (all, own_area) = ([200; 5], [200, 200, 200, 200, 403]);
+    let all = [200; 5];
+    let own_area = [200, 200, 200, 200, 403];
     let routes = [
         ("/", "", all),
         ("/approvals", "", all),
@@ -117,7 +118,8 @@ fn people_see_only_the_buttons_that_they_may_use() {
     let team = Team::new("");
     let server = team.serve(&[]);
     let id = asking(&server);
-    let (run, approval) = (format!("/runs/{id}"), format!("/approvals/{id}"));
+    let run = format!("/runs/{id}");
+    let approval = format!("/approvals/{id}");
     let who_sees = |path: &str, button: &str| {
         let button = format!(">{button}</button>");
         READERS.into_iter().filter(|who| page(&server, who, path).contains(&button)).collect::<Vec<_>>().join(" ")

@@ -18,7 +18,8 @@ pub struct Process {
 
 pub fn of(server: &Server) -> Vec<Process> {
     let process = |pid: i32| {
-        let (verb, variables) = (verb(server, pid)?, read(pid, "environ")?);
+        let verb = verb(server, pid)?;
+        let variables = read(pid, "environ")?;
         let job: Value = variables.split('\0').find_map(|one| one.strip_prefix("REFLOAT_JOB="))?.parse().ok()?;
         let job = job["label"].as_str()?.strip_prefix("job ")?.to_owned();
         Some(Process { pid: Pid::from_raw(pid)?, job, verb })

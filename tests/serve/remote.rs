@@ -19,7 +19,8 @@ fn local(team: &Team, line: &str) -> Command {
 }
 
 fn remote(team: &Team, url: &str, who: &str, line: &str) -> Command {
-    let (mut command, laptop) = (local(team, &format!("--server {url} {line}")), team.path("laptop"));
+    let mut command = local(team, &format!("--server {url} {line}"));
+    let laptop = team.path("laptop");
     fs::create_dir_all(&laptop).expect("made");
     command.current_dir(&laptop).env("REFLOAT_STATE", laptop.join("state")).env("REFLOAT_TOKEN", token(who));
     command
@@ -99,7 +100,8 @@ fn attach_shows_each_event_once_across_a_kill_of_the_server() {
     runbook(&team, "web/asks", &format!("{ASKS}, {QUICK}"));
     // no other test uses this address, so the port stays free
     let server = Server::start(&mut local(&team, "serve --listen 127.27.5.1:0"));
-    let (run, url) = (server.start_run("ruth", "web/asks"), server.url.clone());
+    let run = server.start_run("ruth", "web/asks");
+    let url = server.url.clone();
     let [stays, leaves] = ["stays", "leaves"].map(|name| {
         let child = start(&team, name, remote(&team, &url, "vera", "attach --output json"));
         until("the question is shown", || team.read(&format!("{name}.out")).contains("\"asked\""));
@@ -219,7 +221,8 @@ fn check_has_the_results_and_exit_codes_of_a_local_one() {
 
 #[test]
 fn what_a_server_cannot_do_is_refused_and_the_variable_leaves_local_work_alone() {
-    let (team, (_socket, port)) = (Team::bare(), closed(0));
+    let team = Team::bare();
+    let (_socket, port) = closed(0);
     let url = format!("http://127.0.0.1:{port}");
     for (line, code, words) in [
         ("run db/health -i inventory.yaml", 2, "`refloat run` does not work with --server"),
@@ -260,7 +263,8 @@ fn a_private_ca_and_a_token_file() {
 
 #[test]
 fn text_from_a_server_does_not_steer_the_terminal() {
-    let (team, text) = (Team::bare(), "\u{1b}[2J");
+    let team = Team::bare();
+    let text = "\u{1b}[2J";
     let run = json!({
         "run": text, "seq": 1, "runbook": text, "mode": "check", "drill": false, "partial": false, "inventory": [],
         "operator": text, "reason": text, "opened": 0, "updated": 0, "state": text, "undone": false, "duties": [],

@@ -167,7 +167,8 @@ impl Server {
         for (name, value) in host.iter().chain(headers) {
             let _ = write!(request, "{name}: {value}\r\n");
         }
-        let (mut stream, mut response) = (TcpStream::connect(address).ok()?, Vec::new());
+        let mut stream = TcpStream::connect(address).ok()?;
+        let mut response = Vec::new();
         // a server may refuse and close before it has read everything
         let _ = stream.write_all(format!("{request}\r\n{body}").as_bytes());
         let _ = stream.read_to_end(&mut response);

@@ -95,7 +95,8 @@ fn approvers_see_what_they_approve() {
     server.post("ruth", &format!("/runs/{run}/answer"), &json!({ "question": 2, "text": "nightly" })).json();
 
     let pending = server.wait_for(&format!("/runs/{run}/approval"), |_| true);
-    let (gate, drop) = (&pending["gate"], &step(&pending, "work/drop")["hosts"][0]);
+    let gate = &pending["gate"];
+    let drop = &step(&pending, "work/drop")["hosts"][0];
     assert_eq!(gate["facts"]["inventory"], "production");
     assert_eq!(gate["facts"]["commit"], format!("{commit} on trunk, with uncommitted changes in inventory.yaml"));
     assert_eq!(gate["params"], json!({ "name": "customers", "key": "[secret]" }));
@@ -161,7 +162,8 @@ fn follow_output(team: &Team, server: &Server, other: &Server) {
 
     fs::write(team.path("web-1/go"), "").expect("written");
     other.wait_for(&path, |run| run["summary"]["state"] == "done");
-    let (shown, link) = (page(other, "ruth", &path), format!("{path}/log?step=all%2Fslow&amp;host=web-1"));
+    let shown = page(other, "ruth", &path);
+    let link = format!("{path}/log?step=all%2Fslow&amp;host=web-1");
     assert!(shown.contains(&link) && shown.contains("2 of 2") && !shown.contains("\n10000\n"), "{shown}");
     for log in [page(other, "vera", &link.replace("&amp;", "&")), other.get("vera", &format!("{path}/log")).body] {
         assert_eq!(log.lines().filter(|line| line.parse::<u32>().is_ok()).count(), 20_000);

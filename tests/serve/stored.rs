@@ -77,7 +77,8 @@ fn goes_on(env: &TestEnv, server: &Server) {
     let me = server.send("GET", "/api/v1/me", &[("Cookie", &text(&made["cookie"]))], "").expect("an answer");
     assert_eq!(me.json()["name"], "ana");
 
-    let (waiting, finished) = (text(&made["waiting"]), text(&made["finished"]));
+    let waiting = text(&made["waiting"]);
+    let finished = text(&made["finished"]);
     let question = server.wait_for(&format!("/runs/{waiting}/approval"), |_| true)["gate"]["question"].take();
     assert_eq!(env.read("hosts/a/steps"), "before\n");
     let vote = json!({ "question": question, "approved": true, "reason": "I read it" });

@@ -147,7 +147,8 @@ impl<'a> Controller<'a> {
         let mut command = self.command(&[], &["script", "-qec", &line, "/dev/null"].map(str::to_owned));
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().expect("the program starts");
-        let (mut keys, mut screen) = (child.stdin.take().expect("keys"), child.stdout.take().expect("a screen"));
+        let mut keys = child.stdin.take().expect("keys");
+        let mut screen = child.stdout.take().expect("a screen");
         let mut out = Vec::new();
         let mut byte = [0];
         while !out.ends_with(b"or no to stop: ") && screen.read(&mut byte).is_ok_and(|n| n > 0) {

@@ -33,7 +33,8 @@ pub fn root() -> &'static Path {
 impl Page {
     /// The code blocks: their language, and their text without the indentation of the block.
     pub fn blocks(&self) -> Vec<(&str, String)> {
-        let (mut all, mut lines) = (Vec::new(), self.text.lines());
+        let mut all = Vec::new();
+        let mut lines = self.text.lines();
         while let Some(line) = lines.next() {
             let Some((indent, language)) = line.split_once("```").filter(|(indent, _)| indent.trim().is_empty()) else {
                 continue;
@@ -58,7 +59,9 @@ impl Page {
 
     /// The code in the column `example` of each table, by the heading above it.
     pub fn examples(&self) -> Vec<(&str, String)> {
-        let (mut all, mut heading, mut column) = (Vec::new(), "", None);
+        let mut all = Vec::new();
+        let mut heading = "";
+        let mut column = None;
         for line in self.prose() {
             if let Some(title) = line.strip_prefix('#') {
                 heading = title.trim_start_matches('#').trim();

@@ -91,7 +91,8 @@ impl Postgres {
 
     /// Runs SQL as the administrator, and returns what it prints.
     pub fn sql(&self, sql: &str) -> String {
-        let (host, port) = (self.path().display().to_string(), self.port.to_string());
+        let host = self.path().display().to_string();
+        let port = self.port.to_string();
         let sql = format!("SET synchronous_commit = on; {sql}");
         self.run("psql", &["-XqAt", "-h", &host, "-p", &port, "-U", "admin", "-c", &sql, "postgres"])
     }

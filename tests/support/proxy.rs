@@ -24,7 +24,8 @@ impl Proxy {
                 tokio::spawn(async move {
                     let far = SocketAddr::from(([127, 0, 0, 1], port));
                     let Ok(far) = TcpStream::connect(far).await else { return };
-                    let ((near_in, near_out), (far_in, far_out)) = (near.into_split(), far.into_split());
+                    let (near_in, near_out) = near.into_split();
+                    let (far_in, far_out) = far.into_split();
                     tokio::join!(carry(near_in, far_out, state.clone()), carry(far_in, near_out, state));
                 });
             }

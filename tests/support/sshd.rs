@@ -195,7 +195,8 @@ impl Sshd {
             ssh_config: Some(self.path("ssh_config")),
             ..ConnectOptions::default()
         };
-        let (name, address) = ("web1".to_owned(), "127.0.0.1".to_owned());
+        let name = "web1".to_owned();
+        let address = "127.0.0.1".to_owned();
         HostAddr { name, address, user: None, port: Some(self.port), connect }
     }
 }

@@ -49,11 +49,13 @@ impl Terminal {
         // or its end would be held open here
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let keys = File::from(keys);
-        let (mut shown, screen) = (keys.try_clone().expect("an end"), Arc::<Mutex<String>>::default());
+        let mut shown = keys.try_clone().expect("an end");
+        let screen = Arc::<Mutex<String>>::default();
         let written = Arc::clone(&screen);
         let erased = (kind != "dumb").then(|| Regex::new(ERASED).expect("a pattern"));
         let reader = thread::spawn(move || {
-            let (mut bytes, mut piece) = (Vec::new(), [0; 4096]);
+            let mut bytes = Vec::new();
+            let mut piece = [0; 4096];
             // the last writer's end is an error here
             while let Ok(n) = shown.read(&mut piece) {
                 bytes.extend_from_slice(&piece[..n]);

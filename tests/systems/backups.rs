@@ -65,7 +65,8 @@ fn unpacked_snapshot_has_the_usual_checksum() {
 fn datacenter_is_that_of_an_own_node() {
     let node = |datacenter: &str, peer: &str| format!(r"\000\203\252Datacenter\243{datacenter}\244Node\241n{peer}");
     let imported = node("dc2", r"\250PeerName\244west").repeat(3000);
-    let (own, old) = (node("dc1", r"\250PeerName\240"), node("dc1", ""));
+    let own = node("dc1", r"\250PeerName\240");
+    let old = node("dc1", "");
     let states = [
         (format!("{imported}{own}"), "dc1"),
         (format!("{own}{imported}"), "dc1"),

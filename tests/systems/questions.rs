@@ -38,7 +38,8 @@ fn expectations(table: &str) -> impl Iterator<Item = Expected<'_>> {
 fn screens(test: &str, case: &str) -> Vec<String> {
     refloat::register();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("{test}.test.yaml"));
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let loaded = load_test(&path, &mut sources, &diags).expect("a test");
     let found = loaded.test.cases.iter().find(|one| one.name.value.starts_with(case));
     let found = found.unwrap_or_else(|| panic!("{test} has no case `{case}`"));

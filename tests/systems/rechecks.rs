@@ -7,7 +7,8 @@ use refloat::runbook::{RiskLevel, Runbook, Step, StepBody};
 
 /// The points of no return of a runbook, or else its last irreversible step before the verification.
 fn last_irreversible(book: &Runbook) -> Vec<&Step> {
-    let (mut steps, stages) = (book.all_steps(), book.stages());
+    let mut steps = book.all_steps();
+    let stages = book.stages();
     let verifies = |step: &&Step| {
         stages.get(step.path.as_str()).is_some_and(|stage| stage.starts_with("Verify")) || step.id.value == "prove"
     };

@@ -19,7 +19,8 @@ fn read(file: &Path) -> String {
 
 /// The files with an ending in a folder and below it. A link counts as its target.
 fn files(folder: &str, ending: &str) -> BTreeSet<PathBuf> {
-    let (mut found, mut paths) = (BTreeSet::new(), vec![root().join(folder)]);
+    let mut found = BTreeSet::new();
+    let mut paths = vec![root().join(folder)];
     while let Some(path) = paths.pop() {
         let ends = |ending: &str| path.to_string_lossy().ends_with(ending);
         if ["/kits", "/tests", ".test.yaml", ".drill.yaml"].into_iter().any(ends) {

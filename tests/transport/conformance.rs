@@ -177,7 +177,8 @@ fn alive(pid: &str) -> bool {
 }
 
 async fn timeouts(link: &dyn Link, dir: &str) {
-    let (second, file) = (Duration::from_secs(1), format!("{dir}/timeout"));
+    let second = Duration::from_secs(1);
+    let file = format!("{dir}/timeout");
     let work = UnitWork {
         grace: second,
         ..UnitWork::from(HostCommand {
@@ -214,7 +215,8 @@ async fn late_output(link: &dyn Link, dir: &str) {
 
 /// What prints goes on, on either stream, and what prints no more is ended with all that it has started.
 async fn silences(link: &dyn Link, dir: &str) {
-    let (second, file) = (Duration::from_secs(1), format!("{dir}/silence"));
+    let second = Duration::from_secs(1);
+    let file = format!("{dir}/silence");
     let prints = "for i in 1 2 3 4 5 6; do echo $i; sleep 0.5; echo $i >&2; sleep 0.5; done";
     let talks = UnitWork { idle: Some(second * 4), ..UnitWork::script(prints) };
     let done = link.claim(&permit("talks"), &talks, None).await.expect("an end");
@@ -230,7 +232,8 @@ async fn silences(link: &dyn Link, dir: &str) {
 
 async fn cancelled(link: &dyn Link, dir: &str) {
     let file = format!("{dir}/cancel");
-    let (permit, work) = (permit("cancel"), UnitWork::script(stubborn(&file)));
+    let permit = permit("cancel");
+    let work = UnitWork::script(stubborn(&file));
     let (done, ()) = tokio::join!(link.claim(&permit, &work, None), async {
         until("the step runs", || std::path::Path::new(&file).exists()).await;
         link.cancel(permit.key(), Duration::from_secs(1)).await.expect("nothing is left");

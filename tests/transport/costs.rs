@@ -58,7 +58,8 @@ fn cost(sshd: &Sshd, steps: &str) -> (String, usize) {
         let trace = lines("forks");
         trace.matches("+++ ").count() > forks(&trace)
     });
-    let (input, trace) = (lines("input"), lines("forks"));
+    let input = lines("input");
+    let trace = lines("forks");
     let first_words = input.lines().filter_map(|line| line.strip_prefix("read(0, \"")?.split_once(' '));
     // the runner and long requests may arrive in pieces
     let is_request = |(word, rest): &(&str, &str)| {

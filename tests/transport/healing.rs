@@ -95,7 +95,8 @@ async fn a_killed_ssh_is_replaced_in_the_middle_of_a_step() {
     }
     let sshd = Sshd::start("");
     let (link, run, heard) = link(&sshd, &sshd.host()).await;
-    let (step, permit) = (Printing::new(sshd.dir.path()), permit("killed master"));
+    let step = Printing::new(sshd.dir.path());
+    let permit = permit("killed master");
     let (done, ()) = tokio::join!(link.claim(&permit, &step.work, None), async {
         step.runs().await;
         kill_master(&sshd);
@@ -134,7 +135,9 @@ async fn a_shell_that_ends_before_its_first_word_is_neither_a_refusal_nor_a_fail
         let (link, run, heard) = link(&sshd, &sshd.host()).await;
         let dir = sshd.dir.path().join(case);
         std::fs::create_dir(&dir).expect("a folder");
-        let (mut step, first, second) = (Printing::new(&dir), permit("the first runner"), permit("another one"));
+        let mut step = Printing::new(&dir);
+        let first = permit("the first runner");
+        let second = permit("another one");
         step.work.command.timeout = Duration::from_secs(30);
         let (done, ()) = tokio::join!(link.claim(&first, &step.work, None), async {
             step.runs().await;
@@ -163,7 +166,8 @@ async fn a_look_outlives_the_pause_after_a_closed_login() {
         return;
     }
     let sshd = Sshd::start("");
-    let (ssh, closing) = (sshd.path("ssh"), sshd.path("closing"));
+    let ssh = sshd.path("ssh");
+    let closing = sshd.path("closing");
     let closes = "echo 'Connection closed by 127.0.0.1 port 22' >&2; exit 255";
     let script = format!("#!/bin/sh\nif rm {} 2>/dev/null; then {closes}; fi\nexec ssh \"$@\"\n", closing.display());
     std::fs::write(&ssh, script).expect("a file");
@@ -207,7 +211,8 @@ async fn a_killed_server_that_comes_back_makes_no_difference() {
     }
     let mut sshd = Sshd::start("");
     let (link, run, heard) = link(&sshd, &sshd.host()).await;
-    let (step, permit) = (Printing::new(sshd.dir.path()), permit("killed server"));
+    let step = Printing::new(sshd.dir.path());
+    let permit = permit("killed server");
     let (done, ()) = tokio::join!(link.claim(&permit, &step.work, None), async {
         step.runs().await;
         sshd.kill();
@@ -235,7 +240,8 @@ async fn a_wire_that_carries_nothing_for_a_while_makes_no_difference() {
     std::fs::write(sshd.path("known"), format!("[127.0.0.1]:{} {key}", wire.port)).expect("a file");
     let host = HostAddr { port: Some(wire.port), ..sshd.host() };
     let (link, run, heard) = link(&sshd, &host).await;
-    let (step, permit) = (Printing::new(sshd.dir.path()), permit("cut wire"));
+    let step = Printing::new(sshd.dir.path());
+    let permit = permit("cut wire");
     let (done, ()) = tokio::join!(link.claim(&permit, &step.work, None), async {
         step.runs().await;
         wire.cut();
@@ -290,7 +296,8 @@ async fn a_killed_supervisor_is_an_outcome_that_nobody_knows() {
             let supervisor = record.split(' ').nth(1).expect("a pid").to_owned();
             let step = std::fs::read_to_string(&runs).expect("a pid");
             // the step first, while its number is certainly its own; its supervisor cannot write that down
-            let (stop, group) = (format!("kill -STOP {supervisor}"), format!("kill -9 -{}", step.trim()));
+            let stop = format!("kill -STOP {supervisor}");
+            let group = format!("kill -9 -{}", step.trim());
             let script =
                 if all { format!("{stop}; {group}; kill -9 {supervisor}") } else { format!("kill -9 {supervisor}") };
             assert!(std::process::Command::new("sh").args(["-c", &script]).status().expect("a shell").success());
@@ -309,8 +316,10 @@ async fn after_a_restart_of_the_host_only_a_recorded_end_is_one() {
     }
     let mut sshd = Sshd::start("");
     let (link, run, heard) = link(&sshd, &sshd.host()).await;
-    let (ended, cut) = (Printing::new(&folder(&sshd, "ended")), Printing::new(&folder(&sshd, "cut")));
-    let (first, second) = (permit("ended before the restart"), permit("cut off by the restart"));
+    let ended = Printing::new(&folder(&sshd, "ended"));
+    let cut = Printing::new(&folder(&sshd, "cut"));
+    let first = permit("ended before the restart");
+    let second = permit("cut off by the restart");
     let (a, b, ()) = tokio::join!(link.claim(&first, &ended.work, None), link.claim(&second, &cut.work, None), async {
         ended.runs().await;
         cut.runs().await;
@@ -407,7 +416,8 @@ async fn what_another_user_runs_is_cancelled_over_the_next_link_too() {
     let (link, _, heard) = link(&sshd, &sshd.host()).await;
     let dir = tempfile::tempdir_in("/var/tmp").expect("a folder");
     std::fs::set_permissions(dir.path(), std::os::unix::fs::PermissionsExt::from_mode(0o777)).expect("a mode");
-    let (runs, permit) = (dir.path().join("runs"), permit("another user's"));
+    let runs = dir.path().join("runs");
+    let permit = permit("another user's");
     let work = UnitWork::from(HostCommand {
         user: Some("nobody".to_owned()),
         ..HostCommand::script(format!("touch {}; sleep 1000", runs.display()))
@@ -429,7 +439,8 @@ async fn a_host_that_comes_back_with_another_key_is_left_alone() {
     }
     let mut sshd = Sshd::start("");
     let (link, _, heard) = link(&sshd, &sshd.host()).await;
-    let (step, permit) = (Printing::new(sshd.dir.path()), permit("another key"));
+    let step = Printing::new(sshd.dir.path());
+    let permit = permit("another key");
     let (ended, ()) = tokio::join!(link.claim(&permit, &step.work, None), async {
         step.runs().await;
         sshd.kill();

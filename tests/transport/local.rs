@@ -52,7 +52,8 @@ async fn copies(shell: &str) {
         all
     };
     let acts = async |run: &str, script: &str| {
-        let (link, permit) = (open(run).await, permit(run));
+        let link = open(run).await;
+        let permit = permit(run);
         let ticket = LockTicket { token: format!("{run}.1"), owner: "ops".to_owned(), over: None };
         assert_eq!(link.lock(&ticket).await.expect("an answer"), LockResult::Taken);
         let work = UnitWork { kept: vec![*permit.key()], ..UnitWork::script(script) };
@@ -89,7 +90,8 @@ async fn locks(shell: &str) {
         owner: "it's  \"ops\"\nof $HOME".to_owned(),
         over: over.map(str::to_owned),
     };
-    let (one, two) = (open("one").await, open("two").await);
+    let one = open("one").await;
+    let two = open("two").await;
     for _ in 0..2 {
         assert_eq!(one.lock(&ticket("one.1", None)).await.expect("an answer"), LockResult::Taken);
         let Ok(LockResult::Held(holder)) = two.lock(&ticket("two.1", Some("on"))).await else {
@@ -100,9 +102,11 @@ async fn locks(shell: &str) {
     }
     assert_eq!(one.claim(&permit("lock one"), &UnitWork::script("exit 3"), None).await.expect("an end").exit, 3);
     // whoever takes it over is told what still runs, which ends as what it is
-    let (ready, go) = (home.path().join("ready"), home.path().join("go"));
+    let ready = home.path().join("ready");
+    let go = home.path().join("go");
     let waits = format!("touch {}; until [ -e {} ]; do sleep 0.05; done; exit 4", ready.display(), go.display());
-    let (permit, work) = (permit("lock runs"), UnitWork::script(waits));
+    let permit = permit("lock runs");
+    let work = UnitWork::script(waits);
     let (done, ()) = tokio::join!(one.claim(&permit, &work, None), async {
         until("the step runs", || ready.exists()).await;
         let over = two.lock(&ticket("two.1", Some("one"))).await.expect("an answer");
@@ -121,8 +125,8 @@ async fn locks(shell: &str) {
     assert!(matches!(two.lock(&ticket("two.2", None)).await, Ok(LockResult::Held(_))));
     // nor does the end of an earlier one remove what the later one needs
     for claims in [ClaimCleanup::Remove, ClaimCleanup::Leave] {
-        let (earlier, records) =
-            (open("two").await, ["step", "step.kept"].map(|name| home.path().join(".refloat/two").join(name)));
+        let earlier = open("two").await;
+        let records = ["step", "step.kept"].map(|name| home.path().join(".refloat/two").join(name));
         for record in &records {
             std::fs::write(record, "").expect("a file");
         }
@@ -207,7 +211,8 @@ async fn scratch_goes_and_the_record_stays_when_the_controller_is_gone() {
     let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     let spool = spool(&options.run);
     let link = LocalTransport::new(options).connect(&host(TransportKind::Local)).await.expect("a link");
-    let (staged, go) = (path("sta ged"), path("go"));
+    let staged = path("sta ged");
+    let go = path("go");
     let script = format!("echo x >'{staged}'; until [ -e {go} ]; do sleep 0.05; done; exit 6");
     let work = UnitWork { scratch: vec![staged.clone()], ..UnitWork::script(script) };
     let permit = permit("abandoned");
@@ -273,7 +278,8 @@ async fn work_as_another_user() {
         return;
     }
     let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
-    let (run, transport) = (options.run.clone(), LocalTransport::new(options));
+    let run = options.run.clone();
+    let transport = LocalTransport::new(options);
     let link = transport.connect(&host(TransportKind::Local)).await.expect("a link");
     let as_user = |user: &str, script: &str| {
         UnitWork::from(HostCommand { user: Some(user.to_owned()), ..HostCommand::script(script) })
@@ -309,7 +315,8 @@ async fn work_as_another_user() {
     let dir = tempfile::tempdir_in("/var/tmp").expect("a folder");
     std::fs::set_permissions(dir.path(), std::os::unix::fs::PermissionsExt::from_mode(0o777)).expect("a mode");
     let file = dir.path().join("runs");
-    let (key, work) = (permit("cancelled"), as_user("nobody", &format!("touch {}; sleep 1000", file.display())));
+    let key = permit("cancelled");
+    let work = as_user("nobody", &format!("touch {}; sleep 1000", file.display()));
     let other = transport.connect(&host(TransportKind::Local)).await.expect("a link");
     let (done, ()) = tokio::join!(link.claim(&key, &work, None), async {
         until("the step runs", || file.exists()).await;
@@ -369,7 +376,8 @@ async fn a_request_that_is_cut_anywhere_starts_nothing() {
     let began = first.rsplit(") ").next().and_then(|rest| rest.split(' ').nth(19)).expect("its start");
     let boot = format!("{}.{began}", boot.trim());
     let request = |script: &str| {
-        let (text, length) = (script.replace('\n', "'$_nl'"), script.len());
+        let text = script.replace('\n', "'$_nl'");
+        let length = script.len();
         let body = format!("{{ _B='{text}' _I='input' _W='W /nowhere/at all'$_nl _end='1 {length} 5'; return; }}\n");
         format!("run 1 key {boot} 0 500 1 1 {} 0\n{body}", body.len())
     };
@@ -389,7 +397,8 @@ async fn a_request_that_is_cut_anywhere_starts_nothing() {
         drop(input);
         child.wait().expect("its end");
     };
-    let (short, long) = (request(&format!(":\n{script}; :")), request(&format!("{script}\n#{}\n\n", "x".repeat(9000))));
+    let short = request(&format!(":\n{script}; :"));
+    let long = request(&format!("{script}\n#{}\n\n", "x".repeat(9000)));
     // dash parses the pipe itself, and bash reads from it first
     for shell in ["/bin/sh", "/bin/bash"] {
         let cuts = (0..short.len() - 1).step_by(3).chain([short.len() - 2]).map(|cut| short[..cut].to_owned());
@@ -456,7 +465,8 @@ async fn a_lost_supervisor_makes_the_outcome_unknown_and_secrets_are_nowhere() {
     let dir = tempfile::tempdir().expect("a folder");
     let ready = dir.path().join("ready");
     let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
-    let (spool, transport) = (spool(&options.run), LocalTransport::new(options));
+    let spool = spool(&options.run);
+    let transport = LocalTransport::new(options);
     let secret = format!("secret-{}", RunId::generate());
     let env = vec![("TOKEN".to_owned(), secrecy::SecretString::from(secret.as_str()))];
     let work =

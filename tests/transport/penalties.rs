@@ -33,9 +33,12 @@ fn waits_earn_no_ban() {
     ];
     let wait = |guard: &str, more: &str| {
         let Some(sshd) = Sshd::penalising(&format!("ListenAddress 127.0.0.3\n{more}")) else { return };
-        let (bench, config) = (Bench::new(), sshd.path("ssh_config"));
+        let bench = Bench::new();
+        let config = sshd.path("ssh_config");
         let at = |address: &str, port: u16| format!("{{ address: {address}, port: {port} }}");
-        let (a, b, gone) = (at("127.0.0.1", sshd.port), at("127.0.0.3", sshd.port), at("127.0.0.2", port));
+        let a = at("127.0.0.1", sshd.port);
+        let b = at("127.0.0.3", sshd.port);
+        let gone = at("127.0.0.2", port);
         let hosts = format!("{{ a: {a}, b: {b}, gone: {gone} }}");
         let inventory = format!("inventory: ssh\nconnect: {{ ssh_config: '{}' }}\nhosts: {hosts}\n", config.display());
         fs::write(bench.beside("inventory.yaml"), inventory).expect("a file");
@@ -61,7 +64,8 @@ async fn link(sshd: &Sshd) -> Arc<dyn Link> {
 
 /// Asks ten times a second, as a wait would, until four seconds after sshd has charged a login.
 async fn keep_asking(link: &dyn Link, charged: impl FnMut() -> bool) {
-    let (ask, mut ticks) = (HostCommand::script("true"), tokio::time::interval(Duration::from_millis(100)));
+    let ask = HostCommand::script("true");
+    let mut ticks = tokio::time::interval(Duration::from_millis(100));
     let asking = async {
         loop {
             ticks.tick().await;

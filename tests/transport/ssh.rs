@@ -141,7 +141,8 @@ async fn ssh_config_says_how_a_host_is_reached() {
     let text = |file: &Path| std::fs::read_to_string(file).expect("a file");
     std::fs::write(sshd.path("both"), text(&sshd.path("known")) + &text(&jump.path("known"))).expect("a file");
     let jump_key = jump.path("client");
-    let (port, config) = (sshd.port, sshd.path("ssh_config"));
+    let port = sshd.port;
+    let config = sshd.path("ssh_config");
     let through = format!("Host jump\nHostName 127.0.0.1\nPort {}\nIdentityFile {}\n", jump.port, jump_key.display());
     let inside = format!("Host inside\nHostName 127.0.0.1\nPort {port}\n");
     let command = format!("ProxyCommand ssh -F {} -W %h:%p jump", config.display());
@@ -253,7 +254,8 @@ async fn fifty_hosts_behind_one_jump_host_all_connect() {
     if !tier("sshd", available()) {
         return;
     }
-    let (jump, sshd) = (Sshd::start("LogLevel VERBOSE"), Sshd::start("MaxStartups 100"));
+    let jump = Sshd::start("LogLevel VERBOSE");
+    let sshd = Sshd::start("MaxStartups 100");
     let text = |file: &Path| std::fs::read_to_string(file).expect("a file");
     std::fs::write(sshd.path("both"), text(&sshd.path("known")) + &text(&jump.path("known"))).expect("a file");
     let through = format!(
@@ -304,7 +306,8 @@ async fn a_lost_link_is_never_an_exit_code() {
     let link = transport.connect(&sshd.host()).await.expect("a link");
     let file = sshd.path("started");
     let script = format!("touch {0}; while [ -e {0} ]; do sleep 0.05; done; exit 3", file.display());
-    let (work, permit) = (UnitWork::script(script), permit("lost"));
+    let work = UnitWork::script(script);
+    let permit = permit("lost");
     let (lost, ()) = tokio::join!(link.claim(&permit, &work, None), async {
         until("the step runs", || file.exists()).await;
         kill_master(&sshd);
@@ -406,8 +409,9 @@ async fn a_server_that_allows_one_session_and_no_second_login_is_used_in_turn() 
     let (transport, _) = transport(&sshd);
     let link = transport.connect(&sshd.host()).await.expect("a link");
     std::fs::write(sshd.path("authorized"), "").expect("a file");
-    let (ask, slow, permit) =
-        (HostCommand::script("echo on"), UnitWork::script("sleep 0.5; echo slow"), permit("slow"));
+    let ask = HostCommand::script("echo on");
+    let slow = UnitWork::script("sleep 0.5; echo slow");
+    let permit = permit("slow");
     let (done, answer) = tokio::join!(link.claim(&permit, &slow, None), link.ask(&ask));
     assert_eq!(
         (done.expect("an end").stdout, answer.expect("an answer").stdout),
@@ -428,7 +432,8 @@ async fn running_output_is_read_only_without_another_login() {
         let sshd = Sshd::start(&format!("MaxSessions {sessions}"));
         let (transport, _) = transport(&sshd);
         let link = transport.connect(&sshd.host()).await.expect("a link");
-        let (busy, permit) = (sshd.path("busy"), permit("busy"));
+        let busy = sshd.path("busy");
+        let permit = permit("busy");
         let work =
             UnitWork::script(format!("echo working; touch {0}; while [ -e {0} ]; do sleep 0.1; done", busy.display()));
         let (done, tail) = tokio::join!(link.claim(&permit, &work, None), async {

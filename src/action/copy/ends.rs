@@ -188,7 +188,8 @@ impl Original {
     pub fn parse(answer: &CommandAnswer) -> Option<Self> {
         let text = text(answer);
         let mut words = text.splitn(4, ' ');
-        let (fastest, size) = (Kind::named(words.next()?), words.next()?.parse().ok()?);
+        let fastest = Kind::named(words.next()?);
+let size = words.next()?.parse().ok()?;
         Some(Self { fastest, size, mode: u32::from_str_radix(words.next()?, 8).ok()?, stamp: words.next()?.to_owned() })
     }
 }
@@ -255,7 +256,8 @@ impl Receiver {
 
     /// Builds a receiver script, which gets `more` as its arguments.
     pub fn script(&self, (call, text): (&'static str, &str), staged: &str, more: &[&str]) -> BuiltInScript {
-        let (follow, keeps) = (if self.follow { "follow" } else { "" }, if self.keeps { "keep" } else { "" });
+        let follow = if self.follow { "follow" } else { "" };
+let keeps = if self.keeps { "keep" } else { "" };
         let place = [&*self.path, staged, "any", &self.owner, &self.group, &self.mode, follow, &self.backup, keeps];
         let text = format!("{FUNCTIONS}{WRITABLE}{MOUNTED}{ATTRIBUTES}{BACKUP}{REPLACE}{CHECKSUM}{PLACE}{COMMON}{RECEIVER}{text}");
         BuiltInScript::new(call, text, &[&place[..], more].concat())
@@ -284,7 +286,8 @@ impl Receiver {
         let text = text(&answer);
         let (line, path) = text.split_once('\n').ok_or_else(|| garbled(&answer))?;
         let [fastest, size, state] = line.split(' ').collect::<Vec<_>>()[..] else { return Err(garbled(&answer)) };
-        let (readable, right) = (state != "unreadable", state == "right");
+        let readable = state != "unreadable";
+let right = state == "right";
         Ok(Found { fastest: Kind::named(fastest), size: size.parse().ok(), readable, right, path: path.to_owned() })
     }
 

@@ -186,8 +186,10 @@ impl Job {
     }
 
     async fn stage_in(&self, round: usize, limits: &Limits<'_>) -> Result<Staged, Fault> {
-        let (writer, receiver) = (limits.writer, &self.receiver);
-        let (look, source) = (writer.look(), writer.source().map_err(Fault::Source)?.look());
+        let writer = limits.writer;
+let receiver = &self.receiver;
+        let look = writer.look();
+let source = writer.source().map_err(Fault::Source)?.look();
         let compared = limits.within(async {
             let (original, found) = tokio::try_join!(self.sender.look(source), receiver.look(look))?;
             writer.tell(may_be_equal(&original, &found).then_some("comparing checksums"));
@@ -195,14 +197,16 @@ impl Job {
             Ok((original, found, equal))
         });
         let (original, found, equal) = compared.await?;
-        let (size, old_size) = (original.size, found.size.unwrap_or(0));
+        let size = original.size;
+let old_size = found.size.unwrap_or(0);
         if equal && found.right {
             return Ok(Staged { round, stamp: "same".to_owned(), size, ..Staged::default() });
         }
 
         let staged = receiver.staged(&found.path, Some((writer.key(), round)));
         let script = receiver.script(("copy-create", &format!("sweep{ROOM}{CREATE}")), &staged, &[&size.to_string()]);
-        let (scratch, kept) = (vec![staged.clone()], vec![*writer.key()]);
+        let scratch = vec![staged.clone()];
+let kept = vec![*writer.key()];
         claim(writer, UnitWork { part: ROUNDS[round].create, scratch, kept, ..receiver.command(script, 0).into() })
             .await?;
 
@@ -246,7 +250,8 @@ impl Job {
 
     /// Fills the staged file from the local path `here`, or else by relaying through this process.
     async fn fill(&self, writer: &HostWriter<'_>, staged: &str, here: Option<&str>, size: u64) -> Result<(), Fault> {
-        let (receiver, moved) = (&self.receiver, Moved::default());
+        let receiver = &self.receiver;
+let moved = Moved::default();
         let counter = Arc::clone(&moved);
         // a separate task, so that each block does not wake the whole run
         let transfer = if let Some(path) = here {
@@ -282,7 +287,8 @@ impl Job {
         let Staged { round, stamp, size, old_size, kind, sum } = self.staged.lock().clone();
         let staged = self.receiver.staged(&self.receiver.path, Some((writer.key(), round)));
         let script = self.receiver.script(("copy-commit", COMMIT), &staged, &[&stamp, &size.to_string(), kind, &sum]);
-        let (cursors, kept) = (logs.sources, vec![*writer.key()]);
+        let cursors = logs.sources;
+let kept = vec![*writer.key()];
         let work = UnitWork { part, cursors, kept, ..self.receiver.command(script, old_size).into() };
         succeed(writer.run(&work, logs.noted).await?, &work)
     }
@@ -319,7 +325,9 @@ async fn claim(writer: &HostWriter<'_>, work: UnitWork) -> Result<WorkResult, Ac
 
 impl PreparedAction for Job {
     fn summary(&self) -> String {
-        let (host, path, to) = (&self.sender.source.host, &self.sender.path, &self.receiver);
+        let host = &self.sender.source.host;
+let path = &self.sender.path;
+let to = &self.receiver;
         let host = if *host == to.host { String::new() } else { format!("{host}:") };
         let mut words = format!("{host}{path} to {}", to.path);
         for (name, value) in [("mode", &to.mode), ("owner", &to.owner), ("group", &to.group)] {
@@ -331,7 +339,8 @@ impl PreparedAction for Job {
     }
 
     fn body(&self) -> String {
-        let (TransferSource { host, path }, user) = (&self.sender.source, self.sender.command.user.as_deref());
+        let TransferSource { host, path } = &self.sender.source;
+let user = self.sender.command.user.as_deref();
         let source = [host.as_str(), path, user.unwrap_or_default(), self.sha256.as_deref().unwrap_or_default()];
         body(&self.receiver.command, &self.receiver.script(("", ""), "", &source).args)
     }

@@ -116,7 +116,8 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     }
     let host = from_host.map_or(TransferOrigin::Receiver, |tree| source_host(&tree, diags));
     let user = from_sudo.map_or(Some(SourceUser::Step), |tree| source_user(&tree, diags))?;
-    let (transfer, target) = (Transfer { from, host, user, to }, Target { owner, group, mode, backup, follow });
+    let transfer = Transfer { from, host, user, to };
+let target = Target { owner, group, mode, backup, follow };
     Some(Box::new(CopyFile { key: ENTRY.key, transfer, target, sha256, sums: Mutex::default() }))
 }
 
@@ -246,7 +247,8 @@ impl Action for CopyFile {
     }
 
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
-        let (route, target) = (&cx.route, &self.target);
+        let route = &cx.route;
+let target = &self.target;
         let render = |text: &Option<Text<Plain>>| text.as_ref().map(|text| cx.render(text)).transpose();
         let sha256 = render(&self.sha256)?.map(|sum| sum.trim().to_ascii_lowercase());
         if let Some(sum) = sha256.as_ref().filter(|sum| !is_sha256(sum) && cx.holes != PlaceholderPolicy::Anywhere) {

@@ -105,7 +105,8 @@ fn seal(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
 }
 
 fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
-    let ((path, now), size) = (place(call, host), call.arg(OWN + 1));
+    let (path, now) = place(call, host);
+let size = call.arg(OWN + 1);
     if call.arg(OWN) == "same" {
         return good(format!("same {size}\n"));
     }

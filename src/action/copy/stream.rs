@@ -34,7 +34,8 @@ pub(super) async fn relay(
     size: u64,
     moved: Moved,
 ) -> Relayed {
-    let (mut block, mut sent) = (Vec::new(), 0);
+    let mut block = Vec::new();
+let mut sent = 0;
     loop {
         if let Err(error) = sender.next_block(&mut block).await {
             return Relayed::Sender(Err(error));
@@ -78,7 +79,8 @@ pub(super) async fn watch<T>(
 ) -> Result<T, ActionError> {
     tokio::pin!(transfer);
     let began = Instant::now();
-    let (mut known, mut since) = (0, began);
+    let mut known = 0;
+let mut since = began;
     loop {
         tokio::select! {
             biased;

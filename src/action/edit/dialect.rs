@@ -154,7 +154,8 @@ impl FileDialect {
 
     /// Writes a value so that the file's program reads it as it is.
     pub fn spell(self, new: &NewText, slot: &ValueSlot<'_>) -> Result<String, EditRefusal> {
-        let (text, quote) = (new.text.as_str(), slot.quote);
+        let text = new.text.as_str();
+        let quote = slot.quote;
         let is_word = |signs: &str| text.chars().all(|c| c.is_alphanumeric() || signs.contains(c));
         let is_clean = text.trim() == text && !text.ends_with('\\');
         let written = match self {
@@ -229,7 +230,8 @@ fn for_a_shell(value: &str, quote: Option<char>) -> String {
 
 /// A command is the rest of its line, and a path is one word. So is an inserted value, unless the key takes a list.
 fn for_ssh(new: &NewText, ValueSlot { key, quote, .. }: &ValueSlot<'_>) -> Option<String> {
-    let (text, key) = (new.text.as_str(), key.to_ascii_lowercase());
+    let text = new.text.as_str();
+    let key = key.to_ascii_lowercase();
     if text.is_empty() || text.trim() != text || text.starts_with(['=', '#']) {
         return None;
     }

@@ -25,7 +25,8 @@ pub fn entry(
     let text = readable(bytes);
     let root = parse(&text, syntax)?;
     let found = walk(&root, key)?;
-    let (before, document) = (data(&root), Document { text: &text, syntax });
+    let before = data(&root);
+    let document = Document { text: &text, syntax };
     let mut wanted = before.clone();
     let (range, with) = match (value, found.missing.split_first(), found.steps.last()) {
         (None, Some(_), _) | (_, None, None) => return Ok(bytes.to_vec()),
@@ -142,7 +143,9 @@ impl Found<'_> {
 }
 
 fn walk<'a>(root: &'a Tree, key: &'a KeyPath) -> Result<Found<'a>, EditRefusal> {
-    let (mut steps, mut rest, mut parent) = (Vec::new(), key.parts.as_slice(), root);
+    let mut steps = Vec::new();
+    let mut rest = key.parts.as_slice();
+    let mut parent = root;
     while let Some(next) = rest.first() {
         let nowhere = |kind: String| {
             let above = key.parts[..key.parts.len() - rest.len()].join(".");
@@ -186,7 +189,8 @@ struct Document<'a> {
 impl Document<'_> {
     /// Gives a new value the type of the old one, if its text can have that type. A string in the runbook stays a string.
     fn typed_like(&self, old: &Tree, new: &NewValue) -> NewValue {
-        let (text, written) = (new.text(), &self.text[old.span.range()]);
+        let text = new.text();
+        let written = &self.text[old.span.range()];
         let is_word = |text: &str| ["yes", "no", "on", "off"].contains(&text.to_ascii_lowercase().as_str());
         let is_flag = |text: &str| text.starts_with(char::is_alphabetic);
         let is_padded = |text: &str| text.len() > 1 && text.starts_with('0') && !text.starts_with("0.");
@@ -239,10 +243,12 @@ impl Document<'_> {
 
     /// The end of the last line of an entry in a block.
     fn entry_end(&self, key: &Sp<String>) -> usize {
-        let (column, mut end) = (self.column(key), self.line_end(key.span.range().end));
+        let column = self.column(key);
+        let mut end = self.line_end(key.span.range().end);
         let mut at = end;
         for line in self.text[end..].split_inclusive('\n') {
-            let (content, indent) = (line.trim(), line.len() - line.trim_start().len());
+            let content = line.trim();
+            let indent = line.len() - line.trim_start().len();
             if !content.is_empty() && (indent > column || !content.starts_with('#')) {
                 let is_item = indent == column && (content == "-" || content.starts_with("- "));
                 if indent <= column && !is_item {
@@ -297,7 +303,8 @@ impl Document<'_> {
     }
 
     fn replace(&self, Step { parent, key, value, .. }: &Step<'_>, new: &NewValue) -> Splice {
-        let (span, start) = (value.span.range(), value.span.range().start);
+        let span = value.span.range();
+        let start = value.span.range().start;
         let old = &self.text[span.clone()];
         let key = if self.is_flow(parent) { None } else { key };
         let Some(key) = key else {
@@ -321,9 +328,11 @@ impl Document<'_> {
         let last = map.entries().iter().max_by_key(|(key, _)| key.span.start);
         match (last, self.is_flow(map)) {
             (Some((last, value)), true) => {
-                let (start, end) = (last.span.range().start, value.span.range().end);
+                let start = last.span.range().start;
+                let end = value.span.range().end;
                 let between = self.text.get(last.span.range().end..value.span.range().start).unwrap_or_default();
-                let (blank, indent) = (if between == ":" { "" } else { " " }, self.indent(start));
+                let blank = if between == ":" { "" } else { " " };
+                let indent = self.indent(start);
                 let lead = if self.column(last) == indent.len() { format!("\n{indent}") } else { blank.to_owned() };
                 let value = self.in_flow(map, start, new, "");
                 (end..end, format!(",{lead}{}:{blank}{value}", key(&self.text[start..])))
@@ -333,27 +342,32 @@ impl Document<'_> {
                 (at..at, format!("{}: {}", key(""), self.inline(new, "")))
             }
             (Some((last, _)), false) => {
-                let (column, end) = (self.column(last), self.entry_end(last));
+                let column = self.column(last);
+                let end = self.entry_end(last);
                 (end..end, format!("\n{}{}:{}", " ".repeat(column), key(""), self.in_block(new, column, "")))
             }
             (None, false) => {
-                let (end, entry) = (self.text.len(), format!("{}:{}", key(""), self.in_block(new, 0, "")));
+                let end = self.text.len();
+                let entry = format!("{}:{}", key(""), self.in_block(new, 0, ""));
                 (end..end, if self.line_start(end) == end { format!("{entry}\n") } else { format!("\n{entry}") })
             }
         }
     }
 
     fn delete(&self, map: &Tree, key: &Sp<String>) -> Splice {
-        let (entries, start) = (map.entries(), key.span.range().start);
+        let entries = map.entries();
+        let start = key.span.range().start;
         let at = entries.iter().position(|(other, _)| other.span == key.span).unwrap_or_default();
-        let (before, next) = (at.checked_sub(1).map(|at| &entries[at].1), entries.get(at + 1).map(|(key, _)| key));
+        let before = at.checked_sub(1).map(|at| &entries[at].1);
+        let next = entries.get(at + 1).map(|(key, _)| key);
         let is_first_of_item = self.column(key) > self.indent(start).len();
         let range = match (self.is_flow(map), before, next) {
             (is_flow, _, Some(next)) if is_flow || is_first_of_item => start..next.span.range().start,
             (true, Some(before), None) => before.span.range().end..entries[at].1.span.range().end,
             (true, ..) => map.span.range().start + 1..map.span.range().end - 1,
             (false, ..) => {
-                let (start, end) = (self.line_start(start), self.entry_end(key));
+                let start = self.line_start(start);
+                let end = self.entry_end(key);
                 match self.text[end..].find('\n') {
                     Some(length) => start..end + length + 1,
                     None => self.line_end(self.line_start(start.saturating_sub(1))).min(start)..end,

@@ -51,7 +51,8 @@ impl<'a> EditableLines<'a> {
             None => !is_ssh || !keywords(name).starts_with("match ") || keywords(name) == "match all",
         };
         let mut lines = Self { text, end, dialect, section, all: Vec::new(), headings: Vec::new(), within: Vec::new() };
-        let (mut at, mut inside) = (0, section.is_none());
+        let mut at = 0;
+        let mut inside = section.is_none();
         for (n, whole) in text.split_inclusive(|byte| *byte == b'\n').enumerate() {
             let line = whole.strip_suffix(b"\n").unwrap_or(whole);
             // also on a last line without its end, which a line after it would complete

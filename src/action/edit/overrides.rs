@@ -61,7 +61,9 @@ pub fn of_included(edited: &str, path: &str, text: &[u8], wanted: &SettingAssign
 }
 
 fn among(path: &str, text: &[u8], wanted: &SettingAssignment, counts: impl Fn(usize) -> bool) -> SettingOverrides {
-    let (dialect, section, mut rivals) = (wanted.dialect, wanted.section.as_deref(), SettingOverrides::default());
+    let dialect = wanted.dialect;
+    let section = wanted.section.as_deref();
+    let mut rivals = SettingOverrides::default();
     let is_single = match dialect {
         FileDialect::Systemd => REPLACED.split(' ').any(|start| wanted.key.starts_with(start)),
         FileDialect::Redis => !dialect.has_classes(&wanted.key) && !ADDED.contains(&wanted.key.as_str()),

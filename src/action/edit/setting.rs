@@ -139,7 +139,8 @@ impl<'a> SettingLines<'a> {
 
     /// Refuses an edit that another line may overrule, or that would change more than the key.
     fn check(&self, found: Option<usize>) -> Result<(), EditRefusal> {
-        let (lines, key) = (self.lines, self.key);
+        let lines = self.lines;
+        let key = self.key;
         let spellings = match self.dialect {
             dialect if dialect.is_generic() => vec![key.to_owned()],
             FileDialect::Mysql => ["skip-", "disable-", "enable-"].map(|prefix| format!("{prefix}{key}")).into(),
@@ -295,7 +296,8 @@ impl<'a> SettingLines<'a> {
         if loses_items {
             return Err(EditRefusal::Collection);
         }
-        let (is_ini, quotes_strings) = (!self.lines.headings.is_empty(), self.quotes_strings());
+        let is_ini = !self.lines.headings.is_empty();
+        let quotes_strings = self.quotes_strings();
         let written =
             self.dialect.spell(new, &ValueSlot { key: self.key, separator, quote, is_ini, quotes_strings })?;
         // OpenSSH takes a comment for a part of a command

@@ -22,7 +22,10 @@ pub struct ShellFileLayout {
 
 impl ShellFileLayout {
     pub fn of<'a>(lines: impl Iterator<Item = &'a [u8]>) -> Self {
-        let (mut script, mut quote, mut here, mut joins) = (Self::default(), None, None, false);
+        let mut script = Self::default();
+        let mut quote = None;
+        let mut here = None;
+        let mut joins = false;
         for line in lines {
             let is_text = quote.is_some() || here.is_some();
             script.texts.push(is_text);

@@ -596,7 +596,8 @@ fn a_string_of_hcl_needs_quotes() {
 
 #[test]
 fn the_line_of_another_class_stays() {
-    let (key, file) = ("client-output-buffer-limit", "client-output-buffer-limit normal 0 0 0\n");
+    let key = "client-output-buffer-limit";
+    let file = "client-output-buffer-limit normal 0 0 0\n";
     let class = |key: &str, word: &str| EditRefusal::Class { key: key.to_owned(), word: word.to_owned() };
     refused([
         (file, set(key, "replica 1 1 1"), class(key, "replica")),

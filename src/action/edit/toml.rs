@@ -66,7 +66,8 @@ fn table_of(top: &Table, key: &KeyPath, adds: bool) -> Result<Vec<String>, EditR
 
 fn put(item: &mut Item, parts: &[String], key: &KeyPath, new: Option<&NewValue>) -> Result<(), EditRefusal> {
     let [name, rest @ ..] = parts else { return new.map_or(Ok(()), |new| replace(item, new, key)) };
-    let (kind, is_inline) = (item.type_name(), item.is_inline_table());
+    let kind = item.type_name();
+    let is_inline = item.is_inline_table();
     if let Some(table) = item.as_table_like_mut() {
         let whole = parts.join(".");
         let (name, rest) = if key.dotted && table.contains_key(&whole) { (&whole, &[][..]) } else { (name, rest) };
@@ -109,7 +110,8 @@ fn replace(item: &mut Item, new: &NewValue, key: &KeyPath) -> Result<(), EditRef
     if item.is_table() || item.is_array_of_tables() {
         return Err(EditRefusal::Entangled(key.parts.join(".")));
     }
-    let (old, text) = (item.as_value(), new.text());
+    let old = item.as_value();
+    let text = new.text();
     let is_number = |value: &Value| value.is_integer() || value.is_float();
     let is_like = |old: &Value, new: &Value| old.type_name() == new.type_name() || is_number(old) && is_number(new);
     let mut value = match (old, if text.trim() == text { text.parse::<Value>().ok() } else { None }) {

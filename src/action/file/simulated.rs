@@ -98,7 +98,8 @@ fn compare(_: &ScriptCall<'_>, _: &mut SimulatedMachine, place: &PathState) -> C
         Some(_) if place.absent => good("remove\n"),
         Some(item) => {
             let content = item.content().unwrap_or_default();
-            let (mode, size) = (item.mode.trim_start_matches('0'), content.len());
+            let mode = item.mode.trim_start_matches('0');
+            let size = content.len();
             let head = format!("replace mode {mode}, owner {}, group {}, {size} bytes\n", item.owner, item.group);
             good([head.as_bytes(), content].concat())
         }

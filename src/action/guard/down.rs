@@ -154,7 +154,8 @@ mod tests {
     use super::*;
 
     fn vantage(name: &str, port: PortStatus, counts: bool) -> Vantage {
-        let (host, address) = ("lost".to_owned(), Ok("lost:8300".to_owned()));
+        let host = "lost".to_owned();
+        let address = Ok("lost:8300".to_owned());
         let place = HostPort { host, address, port: 8300, words: "port 8300".to_owned() };
         let counts = if counts { Ok("other".to_owned()) } else { Err(Blind::NoWitness) };
         Vantage { name: name.to_owned(), views: vec![(place, port)], counts }
@@ -169,9 +170,11 @@ mod tests {
         use GuardTruth::{Fails, Holds, Unknown};
         use PortStatus::{Open, Refused, Silent};
         let unasked = || PortStatus::Unasked("Name or service not known".to_owned());
-        let (a, b) = (|port| vantage("a", port, true), |port| vantage("b", port, true));
+        let a = |port| vantage("a", port, true);
+        let b = |port| vantage("b", port, true);
         let dead = |port| vantage("dead", port, false);
-        let (listens, closed) = (Some(Some(vec![22, 8300])), Some(Some(vec![22])));
+        let listens = Some(Some(vec![22, 8300]));
+        let closed = Some(Some(vec![22]));
         let rows: Vec<Row> = vec![
             (vec![a(Silent)], None, Holds, true, "no answer, seen from a: it may still run"),
             (vec![a(Refused)], None, Holds, false, "refuses on port 8300, seen from a"),

@@ -17,7 +17,8 @@ use super::{down, ports};
 
 /// Judges one guard in the scope of the host of `placement`.
 pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placement>) -> GuardJudgement {
-    let (mut silent, mut counted) = (Vec::new(), Vec::new());
+    let mut silent = Vec::new();
+    let mut counted = Vec::new();
     let host = placement.map(|placement| placement.subject.as_str());
     let outcome = match &guard.kind {
         kind if let Some(why) = kind.judged().and_then(|hosts| fleet.nobody(hosts)) => Ok(vec![unheard(None, why)]),
@@ -205,7 +206,8 @@ async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Place
     let brief = answer.as_ref().map_or_else(|error| Some(error.brief()), ProbeResult::brief);
     let judged: Vec<GuardObservation> = match answer {
         Err(error) => {
-            let (until, verdict) = (error.waits_for().cloned(), of_no_answer(&error));
+            let until = error.waits_for().cloned();
+            let verdict = of_no_answer(&error);
             let unheard = verdict == GuardTruth::Unknown && until.is_none();
             let port_closed = matches!(error, ProbeError::Closed { .. }) && !that.is_empty();
             let said = seen(error.to_string(), verdict).into_iter();
@@ -299,10 +301,8 @@ async fn count(members: &HostCondition, amount: CountBound, fleet: &dyn Fleet, c
         GuardTruth::Fails | GuardTruth::Unknown => {
             let unknown = unknown + if is_safe { 0 } else { doubted };
             let found = if unknown == 0 { holding.to_string() } else { format!("{holding} and {unknown} unknown") };
-            let (expected, short) = (
-                format!("{amount} of {} hosts to pass", hosts.len()),
-                Some((in_short(explain.clone()), String::new())),
-            );
+            let expected = format!("{amount} of {} hosts to pass", hosts.len());
+            let short = Some((in_short(explain.clone()), String::new()));
             ObservationText::Unmet { expected, found, because: sentence(explain), short }
         }
     };
@@ -390,7 +390,8 @@ fn majority(
     wanted: bool,
     fleet: &dyn Fleet,
 ) -> Outcome {
-    let (some, all) = (fleet.resolve(hosts)?, fleet.resolve(of)?);
+    let some = fleet.resolve(hosts)?;
+    let all = fleet.resolve(of)?;
     let inside = some.iter().filter(|host| all.contains(host)).count();
     let needed = all.len() / 2 + 1;
     let is = inside >= needed;

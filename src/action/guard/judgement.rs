@@ -111,7 +111,9 @@ pub struct GuardObservation {
 
 impl GuardObservation {
     pub(super) fn new(host: Option<&str>, what: impl Into<ObservationText>, verdict: GuardTruth) -> Self {
-        let (host, what, reads) = (host.map(str::to_owned), what.into(), serde_json::Value::Null);
+        let host = host.map(str::to_owned);
+        let what = what.into();
+        let reads = serde_json::Value::Null;
         Self {
             host,
             what,
@@ -176,7 +178,8 @@ pub fn after_message<'a>(message: &str, seen: impl IntoIterator<Item = &'a Guard
 
 /// Like [`sentence`], without the names and expressions of the runbook.
 pub fn in_short<'a>(seen: impl IntoIterator<Item = &'a GuardObservation>) -> String {
-    let (mut whole, mut short) = (Vec::new(), IndexMap::<_, IndexSet<&str>>::new());
+    let mut whole = Vec::new();
+    let mut short = IndexMap::<_, IndexSet<&str>>::new();
     for one in seen {
         match &one.what {
             ObservationText::Unmet { short: Some(words), .. } => {

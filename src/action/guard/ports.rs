@@ -153,12 +153,14 @@ pub(super) async fn look_from_all(
     manner: (Wanted, PortPatience),
 ) -> Result<Result<Sightings, Vec<GuardObservation>>, Diagnostic> {
     let hosts = fleet.resolve(&spec.hosts)?;
-    let (mut all, mut unknown) = (Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut unknown = Vec::new();
     for host in &hosts {
         match places(&spec.ports, host, fleet) {
             Ok(places) => all.extend(places),
             Err(error) => {
-                let (why, until) = (format!("`ports`: {error}"), error.waits_for().cloned());
+                let why = format!("`ports`: {error}");
+                let until = error.waits_for().cloned();
                 let seen = unheard(Some(host), why);
                 unknown.push(GuardObservation { unheard: until.is_none(), ..seen }.until(until));
             }

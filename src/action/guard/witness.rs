@@ -43,7 +43,8 @@ pub(super) async fn answered(
     if let Some(other) = first_open(look, looks.clone()).await {
         return Some(other);
     }
-    let (own, mut by_ssh) = (fleet.destination(vantage).await, Vec::new());
+    let own = fleet.destination(vantage).await;
+    let mut by_ssh = Vec::new();
     for other in others.iter().take(BY_SSH) {
         let to = fleet.destination(other).await;
         // outside of the jump host's network, that address may be another machine's
@@ -66,7 +67,8 @@ pub(super) async fn answered(
 /// The first of these hosts that answers at its address.
 async fn first_open(look: &dyn HostReader, looks: Vec<(String, String)>) -> Option<String> {
     let mut looks = looks.into_iter();
-    let (mut asked, mut forbidden) = (FuturesUnordered::new(), Vec::new());
+    let mut asked = FuturesUnordered::new();
+    let mut forbidden = Vec::new();
     loop {
         let next = looks.next();
         let more = next.is_some();

@@ -132,7 +132,8 @@ impl LinkAsker {
     }
 
     fn decode(&self, mut written: Json) -> Result<(Probe, Texts), ProbeError> {
-        let (diags, mut texts) = (Diagnostics::new(), Texts::default());
+        let diags = Diagnostics::new();
+        let mut texts = Texts::default();
         texts.take(&mut written);
         let probe = Probe::decode_whole(&text::from_json(&written, self.span), &diags);
         let probe = if diags.has_errors() { None } else { probe };

@@ -64,7 +64,8 @@ impl Probe {
 
     /// A name that is stable across runs: the request, or its source if the request may vary.
     pub fn subject(&self, scope: &dyn Scope) -> String {
-        let (mut first, mut varies) = (None, false);
+        let mut first = None;
+        let mut varies = false;
         self.texts(&mut |text| {
             first.get_or_insert(text.source().value.as_str());
             let mut roots = text.references().iter().filter_map(|reference| reference.path.first());

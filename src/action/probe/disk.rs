@@ -48,7 +48,8 @@ fn columns(line: &str) -> Option<(i128, i128)> {
 /// Every simulated disk has 100 GiB.
 pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let free = u64::from(host.free(call.arg(0)));
-    let (kib, used) = (free << 20, 100 - free);
+    let kib = free << 20;
+    let used = 100 - free;
     good(format!("/dev/sim 104857600 {} {kib} {used}% /\n/dev/sim 6553600 655360 5898240 10% /\n", used << 20))
 }
 

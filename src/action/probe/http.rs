@@ -16,7 +16,8 @@ pub(super) async fn ask(
     heard: &mut Option<RawProbeAnswer>,
 ) -> Result<ProbeResult, ProbeError> {
     let to = request.to(scope)?;
-    let (headers, files) = (request.headers(scope)?, request.files(scope)?);
+    let headers = request.headers(scope)?;
+    let files = request.files(scope)?;
     let sending = RenderedRequest { method: "GET", to, headers, body: None, files };
     let answer = reach::send(&sending, look, login, probe.timeout).await.map_err(|unanswered| {
         let brief = unanswered.why.brief().to_owned();

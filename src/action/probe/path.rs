@@ -88,7 +88,8 @@ pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> C
         SimulatedContent::Link(target) => ("symbolic link", target.len(), target.as_str()),
     };
     let digest = item.content().map(|content| format!("{}  -", sha256(content))).unwrap_or_default();
-    let (mode, changed) = (item.mode.trim_start_matches('0'), call.now - item.age);
+    let mode = item.mode.trim_start_matches('0');
+    let changed = call.now - item.age;
     good(format!("{kind}|{size}|{mode}|{}|{}|{changed}\n{}\n{target}\n{digest}\n", item.owner, item.group, call.now))
 }
 

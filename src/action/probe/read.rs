@@ -54,6 +54,7 @@ pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<ProbeR
 }
 
 pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
-    let (answer, path) = (cat(call, host), call.arg(0));
+    let answer = cat(call, host);
+    let path = call.arg(0);
     if host.files.get(path).is_some() { answer } else { bad(answer::NONE, format_args!("{path}: no such file")) }
 }

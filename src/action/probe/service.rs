@@ -27,7 +27,8 @@ pub(super) async fn ask(
     }
     let said = OutputText::new(&answer.stdout);
     let (state, facts) = said.text().split_once('\n').unwrap_or((said.text(), ""));
-    let (state, facts) = (manager::parse(state).ok_or_else(|| unasked(&answer.stdout))?, manager::parse_facts(facts));
+    let state = manager::parse(state).ok_or_else(|| unasked(&answer.stdout))?;
+    let facts = manager::parse_facts(facts);
     Ok(found(&name, state, facts, &said))
 }
 

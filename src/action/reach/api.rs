@@ -160,7 +160,8 @@ impl ApiProduct {
         timeout: Duration,
     ) -> Result<Found, NoResponseCause> {
         let ask = |call, script: &str, args: Vec<String>| {
-            let (script, argv) = (script.to_owned(), Some(args));
+            let script = script.to_owned();
+            let argv = Some(args);
             HostCommand { call, script, argv, secret: true, shell: None, ..login.command(timeout) }
         };
         let words = vec![self.prefix.to_owned(), self.token_file.unwrap_or_default().to_owned()];
@@ -189,7 +190,9 @@ impl ApiProduct {
     /// Interprets the variables, given by name without the prefix.
     fn read(&self, values: &HashMap<&str, &str>, path: &str) -> Result<Found, String> {
         let mut found = Found::default();
-        let (mut address, mut tls, mut arguments) = (self.address, false, String::new());
+        let mut address = self.address;
+        let mut tls = false;
+        let mut arguments = String::new();
         if let Some(token) = values.get("~") {
             found.headers.push((self.token.to_owned(), (*token).to_owned()));
         }

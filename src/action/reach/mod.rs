@@ -79,7 +79,8 @@ async fn find(
         RequestDestination::Url(url) => api::Found { url: url.clone(), ..api::Found::default() },
         RequestDestination::Api(product, path) => product.locate(path, look, login, timeout).await?,
     };
-    let (url, socket) = (found.url, found.socket);
+    let url = found.url;
+    let socket = found.socket;
     let failed = |why: String| NoResponseCause::Unasked(format!("{url}: {why}"));
     let target = RequestTarget::parse(&url).ok_or_else(|| failed("invalid URL".to_owned()))?;
     let files = found.files.under(&sending.files);

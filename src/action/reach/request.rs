@@ -172,7 +172,8 @@ impl RequestTemplate {
 
     /// Renders the target for display, with a query that people can read.
     pub(crate) fn shown(&self, scope: &dyn Scope) -> Result<RenderedText, EvalError> {
-        let (rendered, query) = (self.place.render(scope)?, self.query(scope)?);
+        let rendered = self.place.render(scope)?;
+        let query = self.query(scope)?;
         let secret = rendered.secret || query.iter().any(|(_, value)| value.secret);
         let pairs: Vec<String> = query.iter().map(|(name, value)| format!("{name}={}", value.text)).collect();
         let place = with_query(&rendered.text, &pairs);

@@ -77,7 +77,8 @@ pub(super) async fn trust(
         None => None,
         Some(cert) => {
             let argv = std::iter::once(cert).chain(&files.key).cloned().collect();
-            let (script, argv) = (IDENTITY.to_owned(), Some(argv));
+            let script = IDENTITY.to_owned();
+            let argv = Some(argv);
             let ask = HostCommand { call: "identity", script, argv, secret: true, ..login.command(timeout) };
             let answer = look.ask(&ask).await?;
             if answer.exit != 0 {

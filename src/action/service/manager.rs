@@ -68,7 +68,8 @@ pub fn script(service: &str, known: &ServiceDescriptions, text: &str) -> String 
         all.iter()
             .fold(format!("{list}='{names}'\n"), |text, (name, functions)| text + name + "() {\n" + functions + "}\n")
     };
-    let (managers, supervisors) = (define("managers", &managers), define("supervisors", supervisors));
+    let managers = define("managers", &managers);
+    let supervisors = define("supervisors", supervisors);
     let commands = commands.map(variables).unwrap_or_default();
     format!("{commands}{managers}{supervisors}{}{FUNCTIONS}{text}", refloat_facts::RUNSVDIRS)
 }
@@ -199,7 +200,8 @@ pub fn parse(line: &str) -> Option<ManagerReport> {
         _ => None,
     };
     let pid = words.next().and_then(|pid| pid.parse().ok());
-    let (active, sub) = (words.next().and_then(word), words.next().and_then(word));
+    let active = words.next().and_then(word);
+    let sub = words.next().and_then(word);
     Some(ManagerReport { run, enabled, pid, active, sub, mask: words.next().and_then(word) })
 }
 
@@ -207,7 +209,8 @@ pub fn parse(line: &str) -> Option<ManagerReport> {
 pub fn parse_facts(text: &str) -> ServiceFacts {
     let (line, command) = text.split_once('\n').unwrap_or((text, ""));
     let mut words = line.split_whitespace();
-    let (kind, user) = (words.next().and_then(word), words.next().and_then(word));
+    let kind = words.next().and_then(word);
+    let user = words.next().and_then(word);
     let command = command.strip_suffix('\0').unwrap_or(command);
     let command = (!command.is_empty()).then(|| command.split('\0').map(str::to_owned).collect());
     ServiceFacts { kind, user, command }

@@ -69,7 +69,8 @@ impl Change {
         self.for_pod()?;
         let ask = BuiltInScript::new("pod-records", RECORDS_STAY, &[]).ask(&self.work);
         let (status, rights, records) = tokio::join!(pod.status(), pod.missing_rights(), look.ask(&ask));
-        let (state, records) = (state(&status.map_err(|why| self.failed(why))?), records?);
+        let state = state(&status.map_err(|why| self.failed(why))?);
+        let records = records?;
         if !rights.is_empty() {
             let why = format!("to stop and start a pod, your user of Kubernetes needs {}", rights.join(" and "));
             return Ok(Prediction::Blocked(why, MissingResource::Host));

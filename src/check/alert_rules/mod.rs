@@ -158,7 +158,8 @@ fn labels(json: &Json) -> impl Iterator<Item = (String, String)> {
 
 /// The documents of a YAML file, each with the number of lines before it.
 fn documents(content: &str) -> Vec<(usize, String)> {
-    let (mut all, mut open) = (Vec::new(), (0, String::new()));
+    let mut all = Vec::new();
+    let mut open = (0, String::new());
     for (number, line) in (1..).zip(content.lines()) {
         if line.split_whitespace().next() == Some("---") && line.starts_with('-') {
             all.push(std::mem::replace(&mut open, (number, String::new())));

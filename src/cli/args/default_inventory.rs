@@ -43,7 +43,8 @@ fn named(sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
         project::config().and_then(|file| ProjectConfig::parse(project::read(&file, sources, diags)?, sources, diags));
     let Some(root) = root() else { return Vec::new() };
     let from_root = |source: String| {
-        let (source, is_here) = (PathBuf::from(source), |path: &Path| path.symlink_metadata().is_ok());
+        let source = PathBuf::from(source);
+        let is_here = |path: &Path| path.symlink_metadata().is_ok();
         // a list of hosts and the name of a built-in source are no paths
         if is_here(&root.join(&source)) || is_here(&source) { root.join(source) } else { source }
     };
@@ -67,7 +68,8 @@ fn var(name: &str) -> Option<String> {
 
 /// Prints any errors. An invalid `refloat.yaml` does not fall back to `ansible.cfg`: its key may only be misspelt.
 fn find(common: &CommonArgs) -> Result<Vec<PathBuf>, Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let named = named(&mut sources, &diags);
     if !named.is_empty() {
         return Ok(named);

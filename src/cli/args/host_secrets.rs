@@ -80,7 +80,8 @@ impl HostSecrets {
                 host.vars.learn_pieces(vars);
             }
             let Some(PasswordSource::Literal(literal)) = &mut host.connect.privilege.password else { continue };
-            let (inventory, name) = (Arc::clone(&self.inventory), host.name.clone());
+            let inventory = Arc::clone(&self.inventory);
+            let name = host.name.clone();
             literal.later = Some(PasswordDecryptor(Arc::new(move || {
                 let now = (**inventory).as_ref().and_then(|now| now.host(&name)?.connect.privilege.password.as_ref());
                 match now {

@@ -46,7 +46,8 @@ pub fn inventory<P: AsRef<Path>>(
 
 /// Loads an inventory as it is now, with its texts, and prints the findings.
 pub fn fresh(paths: &[PathBuf], common: &CommonArgs) -> Result<(Inventory, Sources), Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let inventory = inventory(paths, RefreshPolicy::Now, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     if exit != Exit::Ok {

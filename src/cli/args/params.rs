@@ -61,7 +61,8 @@ impl Word {
         if bytes.len() > MAX_BYTES {
             return Err(ParamError::TooLarge);
         }
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = sources.add(file, text::from_bytes(bytes)?);
         let tree = text::parse(source, &sources.get(source).text, &diags);
         if let Some(error) = diags.into_sorted().into_iter().find(|found| found.severity == Severity::Error) {
@@ -79,7 +80,8 @@ impl Word {
             let after = sources.get(source).text.get(tree.span.range().end..).and_then(|rest| rest.strip_prefix(" #"));
             let is_plain = tree.value.text().is_some_and(|text| text == sources.slice(tree.span));
             if is_plain && after.is_some_and(|word| word.starts_with(|c: char| !c.is_whitespace())) {
-                let (file, name) = (escape(file), escape(&name.value));
+                let file = escape(file);
+                let name = escape(&name.value);
                 errln!("warning: {file}:{line}: `#` starts a comment, and may cut `{name}` short; quote the value");
             }
             let collection = matches!(tree.value, Node::List(_) | Node::Map(_)).then(|| tree.value.kind());
@@ -115,7 +117,9 @@ impl FromIterator<(String, String)> for ParamArgs {
 impl ParamArgs {
     /// A later word wins, but two pairs of one name are a mistake.
     fn of<'a>(words: impl IntoIterator<Item = &'a Word>) -> Result<Self, ParamError> {
-        let (mut values, mut places, mut numbers) = (IndexMap::new(), IndexMap::new(), IndexMap::new());
+        let mut values = IndexMap::new();
+        let mut places = IndexMap::new();
+        let mut numbers = IndexMap::new();
         for (second, word) in (1..).zip(words) {
             match word {
                 Word::Pair(name, value) => {

@@ -48,7 +48,8 @@ pub fn write(file: &Path, plan: &Arc<Plan>, subject: &SubjectArgs) -> Result<(),
 
 /// Prints how to use a saved plan.
 pub fn tell(file: &Path, plan: &Plan) {
-    let (shown, typed) = (escape(&file.display().to_string()), quote(&file.display().to_string()));
+    let shown = escape(&file.display().to_string());
+    let typed = quote(&file.display().to_string());
     outln!("\nSaved plan {} to {shown}", plan.digest);
     outln!("Check it: refloat check --plan {typed}");
     outln!("Run it: refloat run --plan {typed}");
@@ -110,7 +111,8 @@ fn check_files(
     file: &Path,
     common: &CommonArgs,
 ) -> Result<(), Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let of_the_run = params.iter().filter(|(name, _)| !name.contains('/')).cloned();
     let subject = SubjectArgs {
         runbook: saved.origin.runbook.as_str().into(),

@@ -24,11 +24,13 @@ pub fn restore(
     params: &[(String, String)],
     common: &CommonArgs,
 ) -> Result<Arc<Plan>, Exit> {
-    let (mut of_hosts, mut params) = (HostSecrets::new(origin), params.to_vec());
+    let mut of_hosts = HostSecrets::new(origin);
+    let mut params = params.to_vec();
     if let Ok(stored) = serde_json::from_slice::<StoredPlan>(stored) {
         of_hosts.add_to(&mut params, &stored);
     }
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let given = OperatorInputs {
         params: &params,
         written: None,
@@ -56,7 +58,8 @@ pub fn restore_run(
     let first: Vec<&str> = first.collect();
     for (name, text) in params.iter().filter(|(name, text)| !first.contains(&format!("{name}={text}").as_str())) {
         if !plan::keeps_param(&plan, name, text) {
-            let (name, run) = (escape(name), &run.header().run);
+            let name = escape(name);
+            let run = &run.header().run;
             print::error(format!(
                 "run {run} keeps the params with which it started, so `-p {name}=…` would not count; leave it out, or start a new run with it"
             ));

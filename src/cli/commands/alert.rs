@@ -77,7 +77,8 @@ pub fn run(args: &AlertArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         }
         return Err(no_runbook(&labels, &candidates)).or_exit(Exit::Failed);
     }
-    let (files, mut paths): (Vec<_>, _) = (fitting.iter().map(|one| &one.file).collect(), args.inventory.clone());
+    let files: Vec<_> = fitting.iter().map(|one| &one.file).collect();
+    let mut paths = args.inventory.clone();
     default_inventory::require_for(&mut paths, &files, InventoryUse::Reads, common)?;
     let (inventory, mut sources) = match paths.as_slice() {
         [] => (Inventory::of_hosts("none", Vec::new(), &[]), Sources::default()),
@@ -104,7 +105,8 @@ async fn look<'a>(
     let handle = CancelHandle::quiet();
     let options =
         TransportOptions { passwords: args.password.read(&handle).await?, ..env::ssh_options(RunId::generate()) };
-    let (links, mut all) = (Arc::new(SharedLinks::new(options, None)), AlertReport::default());
+    let links = Arc::new(SharedLinks::new(options, None));
+    let mut all = AlertReport::default();
     for (plan, candidate) in plans {
         let is_text = common.output == OutputFormat::Text;
         let progress = is_text.then(|| ProgressLine::show(&format!("Looking with {}", escape(&candidate.name))));
@@ -125,7 +127,8 @@ async fn look<'a>(
 
 /// The runbooks that have `alert`. One that cannot be read might be the one for an alert, so it is named.
 fn candidates(named: &[PathBuf], common: &CommonArgs) -> Result<Vec<Candidate>, Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let files = if named.is_empty() && !project::runbooks_folder().exists() && project::libraries().is_empty() {
         Vec::new()
     } else {

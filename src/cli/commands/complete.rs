@@ -109,7 +109,8 @@ struct Line<'a> {
 
 impl<'a> Line<'a> {
     fn read(words: &'a [String], mut verb: &'a Command) -> Self {
-        let (mut option, mut given) = (None, Vec::<(&Arg, &str)>::new());
+        let mut option = None;
+        let mut given = Vec::<(&Arg, &str)>::new();
         let positional = |verb: &'a Command, given: &[(&Arg, &str)]| {
             let taken = given.iter().filter(|(arg, _)| arg.is_positional()).count();
             let takes_more = |arg: &&Arg| arg.get_num_args().is_some_and(|range| range.max_values() > 1);

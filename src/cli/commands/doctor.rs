@@ -268,7 +268,8 @@ fn inventory(paths: &[PathBuf]) -> Finding {
 
 /// The hosts of a lab, and what each kit runs on them.
 fn labs() -> Vec<Finding> {
-    let (machine, mode) = (env::machine(), lab::best_mode());
+    let machine = env::machine();
+    let mode = lab::best_mode();
     let hosts = match mode {
         Isolation::Root => "namespaces, as root",
         Isolation::User => "namespaces, as an ordinary user",

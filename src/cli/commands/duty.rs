@@ -67,7 +67,8 @@ pub fn run(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 
 /// Finishes the duties of a run, with the passwords that a diagnosis has asked for.
 pub async fn run_with(args: &DutyArgs, common: &CommonArgs, passwords: Option<Arc<Passwords>>) -> Result<Exit, Exit> {
-    let (location, run) = (runtime::location(common)?, args.run.as_deref().unwrap_or_default());
+    let location = runtime::location(common)?;
+    let run = args.run.as_deref().unwrap_or_default();
     let now = (!args.inventory.is_empty()).then(|| load::fresh(&args.inventory, common)).transpose();
     // a page cannot leave -i out, so a job goes by the stored addresses while the inventory is down
     let now = if common.caller.job().is_some() { now.ok().flatten() } else { now? };
@@ -85,7 +86,8 @@ pub async fn close_done(done: &[DutyView], common: &CommonArgs) -> Result<(), Bo
     let engine = Engine::open(&crate::env::location(common)?, None)?;
     let run = engine.load(&done[0].run).await?;
     let is_done = |duty: &&Duty| done.iter().any(|finished| finished.host == duty.host && finished.step == duty.step);
-    let (id, duties) = (run.id.clone(), run.state.open_duties().filter(is_done).cloned().collect::<Vec<_>>());
+    let id = run.id.clone();
+    let duties = run.state.open_duties().filter(is_done).cloned().collect::<Vec<_>>();
     engine.close_duties(run, &duties, "a later run has fenced the server, or has made it a member").await?;
     let row = ListedRun::of(&engine.load(id.as_str()).await?.state);
     let since = row.updated;
@@ -109,7 +111,8 @@ async fn finish_duties(
     } else {
         run.duties(&args.duties)?
     };
-    let (id, reason) = (run.id.clone(), args.reason.as_deref());
+    let id = run.id.clone();
+    let reason = args.reason.as_deref();
     let owes_work = args.close || run.state.owes_work();
     if duties.extract_if(.., |duty| !owes_work && !is_hook(&duty.step)).count() > 0 {
         let line = format!("Run {id} has left no change, so it owes no work until it is resumed.");
@@ -181,7 +184,8 @@ async fn finish_duties(
 /// Updates the plan's hosts to their current addresses. Prints the moves, and returns them for the report.
 fn follow(plan: &mut Plan, now: &Inventory) -> Result<Vec<String>, Exit> {
     if plan.inventory.name() != now.name() {
-        let (own, other) = (escape(plan.inventory.name()), escape(now.name()));
+        let own = escape(plan.inventory.name());
+        let other = escape(now.name());
         print::error(format!("the run used the inventory `{own}`, not `{other}`; name its own, or leave -i out"));
         return Err(Exit::Usage);
     }

@@ -115,7 +115,9 @@ pub fn run(args: &LabArgs, common: &CommonArgs) -> Exit {
 }
 
 fn load_kit(name: &str, common: &CommonArgs) -> Result<Kit, Exit> {
-    let (mut sources, diags, here) = (Sources::default(), Diagnostics::new(), Path::new(built_in::ROOT));
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
+    let here = Path::new(built_in::ROOT);
     let name = Sp::new(name.to_owned(), Span::new(sources.add("--kit", name), 0..name.len()));
     let kit = Kit::named(&name, here, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);

@@ -48,7 +48,8 @@ impl ConfigArg {
     /// Loads the usable channels, if any. Prints the file's errors, and returns their exit code.
     pub fn notifier(&self, common: &CommonArgs) -> (Option<Notifier>, Exit) {
         let Some(file) = self.config.clone().or_else(project::config) else { return (None, Exit::Ok) };
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let config = read(&file, &mut sources, &diags);
         let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
         let context = context(std::path::absolute(&file).unwrap_or(file));

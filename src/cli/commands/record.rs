@@ -21,7 +21,8 @@ use refloat_transport::shared::SharedLinks;
 use refloat_transport::ssh::TransportOptions;
 
 pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
-    let (name, reason) = (args.run.as_deref().unwrap_or_default(), args.reason.as_deref().unwrap_or_default());
+    let name = args.run.as_deref().unwrap_or_default();
+    let reason = args.reason.as_deref().unwrap_or_default();
     if reason.trim().is_empty() {
         return Err("--reason is empty; say why nothing is left to do").or_exit(Exit::Usage);
     }
@@ -34,7 +35,8 @@ pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         return Err(format!("run {run} is at work; first stop it: refloat cancel {run}")).or_exit(Exit::Refused);
     }
     let (inventory, _) = load::fresh(&args.inventory, common)?;
-    let (handle, own) = (CancelHandle::quiet(), RunId::generate());
+    let handle = CancelHandle::quiet();
+    let own = RunId::generate();
     let passwords = args.password.read(&handle).await?;
     let links =
         SharedLinks::new(TransportOptions { passwords: Arc::clone(&passwords), ..env::ssh_options(own.clone()) }, None);
@@ -45,7 +47,8 @@ pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         let closed = async { closing.on(&*links.connect(&exec::address(&host.name, Some(host))).await?).await };
         (host.name.as_str(), closed.await)
     });
-    let (mut closed, mut missed) = (Vec::new(), Vec::new());
+    let mut closed = Vec::new();
+    let mut missed = Vec::new();
     for (host, result) in handle.unless_cancelled(join_all(each)).await? {
         match result {
             Ok(None) => {}

@@ -176,7 +176,8 @@ async fn execute_run(
     Prepared { plan, origin, checkout, skip, overrule }: Prepared,
     connected: Option<OpenConnections>,
 ) -> Result<Exit, VerbStop> {
-    let (handle, is_by_name) = (CancelHandle::new(), connected.is_none());
+    let handle = CancelHandle::new();
+    let is_by_name = connected.is_none();
     let passwords = match &connected {
         Some(connected) => Arc::clone(&connected.passwords),
         None => args.password.read(&handle).await?,
@@ -187,7 +188,9 @@ async fn execute_run(
     let newest = if connected.is_some() { engine.journal().ids(1).await?.pop() } else { None };
     let connected = connected.filter(|connected| newest.is_none_or(|newest| newest < connected.run));
     let id = connected.as_ref().map(|connected| connected.run.clone()).or_else(|| common.caller.run());
-    let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
+    let reason = args.reason.as_deref();
+    let from = args.from.clone();
+    let takeover = args.takeover.clone();
     let answers = AnswerArgs::new(&plan, &args.confirm, args.yes).by_step(args.step);
     let approvers = common.caller.approvers(&plan.runbook);
     let recovered = if is_by_name { RecoveredCluster::of(&plan, &origin, &args.param, &passwords) } else { None };

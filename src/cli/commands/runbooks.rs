@@ -70,7 +70,8 @@ fn inner(all: &[CatalogEntry]) -> HashSet<String> {
 }
 
 fn list(with_inner: bool, common: &CommonArgs) -> Exit {
-    let (mut all, last_runs) = (project::catalog(), LastRuns::read(common));
+    let mut all = project::catalog();
+    let last_runs = LastRuns::read(common);
     if common.output == OutputFormat::Json {
         let each = all.iter().map(|one| {
             json!({
@@ -197,7 +198,8 @@ fn renamed(file: &Path, text: &[u8], old: &str, new: &str) -> (PathBuf, Vec<u8>)
 /// The built-in tests and drills of a runbook.
 fn tests_and_drills(runbook: &str) -> impl Iterator<Item = PathBuf> {
     built_in::texts().into_iter().filter(move |file| {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let of = match FileKind::of(file) {
             FileKind::Test => load_test(file, &mut sources, &diags).map(|test| test.test.runbook.value),
             FileKind::Drill => load_drill(file, &mut sources, &diags).map(|drill| drill.drill.runbook.value),

@@ -54,7 +54,8 @@ Exit codes:
   · 3    invalid runbook, inventory or param";
 
 pub fn run(args: &ShowArgs, common: &CommonArgs) -> Exit {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let inventory = load::inventory(&args.inventory, RefreshPolicy::Never, &mut sources, &diags);
     let loaded = load::runbook(&args.runbook, inventory.as_ref(), &mut sources, &diags);
     let given = loaded.as_ref().map(|loaded| given(&args.param, &loaded.runbook, &mut sources, &diags));
@@ -91,7 +92,9 @@ fn given(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> (IndexMap<String, Selector>, ParamValues) {
-    let (mut given, mut values, settings) = (IndexMap::new(), ParamValues::new(), book.setting_params());
+    let mut given = IndexMap::new();
+    let mut values = ParamValues::new();
+    let settings = book.setting_params();
     for (name, value) in params {
         match book.params.get(name) {
             Some(param) if param.limits.kind.is_target() => {}

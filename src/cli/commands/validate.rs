@@ -40,10 +40,12 @@ pub fn run(args: &ValidateArgs, common: &CommonArgs) -> Exit {
     if args.codes {
         return codes(common);
     }
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let inventory = load::inventory(&args.inventory, RefreshPolicy::Never, &mut sources, &diags);
     let files = files(args, &diags);
-    let (mut surveys, mut unread) = (SurveyCheck::default(), Vec::new());
+    let mut surveys = SurveyCheck::default();
+    let mut unread = Vec::new();
     for file in &files {
         match FileKind::of(file) {
             FileKind::Part => {

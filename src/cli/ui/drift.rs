@@ -38,7 +38,8 @@ pub fn tell(plan: &Plan, header: &RunHeader, redactor: &Redactor, common: &Commo
         outln!("Cannot read {missing}; the run continues with its original plan.");
         return;
     };
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let known = load::inventory(&inventory, RefreshPolicy::Now, &mut sources, &diags);
     let loaded = load::runbook(Path::new(runbook), known.as_ref(), &mut sources, &diags);
     let now = CurrentSources {

@@ -86,7 +86,8 @@ pub async fn attend_over<T: Send + 'static>(
         env::verbosity(common),
         log.activity(),
     );
-    let (log, began) = (log.clone(), SystemClock::default().now());
+    let log = log.clone();
+    let began = SystemClock::default().now();
     let ended = attend_with(session, answers, transport, reporter, handle, common).await;
     let row = log.with_state(ListedRun::of);
     drop(log);
@@ -103,14 +104,16 @@ pub async fn attend_with<T: Send + 'static>(
     handle: CancelHandle,
     common: &CommonArgs,
 ) -> Result<T, Exit> {
-    let (before, verb) = (session.run.before.take(), session.verb);
+    let before = session.run.before.take();
+    let verb = session.verb;
     let ClaimedRun { plan, log, clock, .. } = &session.run;
     let CancelHandle { canceller, cancel, signals } = handle;
     let run = log.run().clone();
     let (shown, asked) = watch::channel(0);
     let _usual =
         env::location(common).map(|location| usual_time::look_up(&location, &plan.runbook.name.value, log.activity()));
-    let (activity, cancelled) = (log.activity().clone(), cancel.clone());
+    let activity = log.activity().clone();
+    let cancelled = cancel.clone();
     let _cancelling = task::spawn_owned(async move {
         cancelled.reached(CancelLevel::NoNewWork).await;
         activity.send_modify(|activity| activity.cancelling = true);
@@ -131,7 +134,9 @@ pub async fn attend_with<T: Send + 'static>(
         lines: TypedLines::here(),
         canceller: canceller.clone(),
     });
-    let (asking, requests, is_served) = (answers.asking, Some(canceller), common.caller.is_server());
+    let asking = answers.asking;
+    let requests = Some(canceller);
+    let is_served = common.caller.is_server();
     let wiring = SessionWiring { asking, requests, is_served, ..SessionWiring::new(transport, operator, cancel) };
     // its own task, so that a panic can be reported
     let ended = task::spawn(session.execute(wiring)).await;

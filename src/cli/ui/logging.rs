@@ -90,7 +90,8 @@ mod tests {
 
     #[test]
     fn lines_are_masked_and_inert() {
-        let (secret, redactor) = ("pa\"ss\\wo\nrd", Redactor::default());
+        let secret = "pa\"ss\\wo\nrd";
+        let redactor = Redactor::default();
         redactor.learn(&secret.into());
         redactor.learn(&"\",\"n\"".into());
         let text = format!("{secret} {secret:?} \u{1b}[2J\n");

@@ -288,7 +288,8 @@ impl TypedLines {
 
     /// The next line; `None` at the end.
     pub async fn line(&self) -> Option<String> {
-        let (terminal, mut typed) = (self.terminal.as_ref()?, self.typed.lock().await);
+        let terminal = self.terminal.as_ref()?;
+        let mut typed = self.typed.lock().await;
         loop {
             if let Some(end) = typed.iter().position(|byte| *byte == b'\n') {
                 let line: Vec<u8> = typed.drain(..=end).collect();

@@ -105,7 +105,8 @@ impl PasswordProvider for Controller {
 
 fn prompt(request: &PasswordPrompt<'_>) -> String {
     let PasswordAccount { host, user, method } = request.account;
-    let (host, user) = (escape(host), escape(user));
+    let host = escape(host);
+    let user = escape(user);
     let rejected = if request.after_rejection { format!("{host} rejected the password.\n") } else { String::new() };
     let offer = if request.has_previous { " (Enter: the previous one, for all hosts)" } else { "" };
     format!("{rejected}{method} password for {user} on {host}{offer}: ")

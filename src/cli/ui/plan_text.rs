@@ -28,7 +28,8 @@ pub fn text(plan: &Plan, steps: &[StepView]) -> String {
         let _ = writeln!(out, "  {name}: {}", if names.is_empty() { "none".to_owned() } else { names.join(", ") });
     }
     for step in steps {
-        let (indent, (id, title)) = ("  ".repeat(step.depth()), step.names());
+        let indent = "  ".repeat(step.depth());
+        let (id, title) = step.names();
         let _ = writeln!(out, "\n{indent}{id} [{}] {}", step.action, escape(title));
         if let Some(why) = &step.why {
             let _ = writeln!(out, "{indent}  why: {}", escape(why));

@@ -102,7 +102,8 @@ async fn obey(
     mut terminate: Signal,
     mut hangup: Option<Signal>,
 ) {
-    let (mut lent, mut was_lent) = (LENT.subscribe(), false);
+    let mut lent = LENT.subscribe();
+    let mut was_lent = false;
     loop {
         let ((before, now), insists) = tokio::select! {
             // a Ctrl-C that has ended the command is seen before the return of the terminal

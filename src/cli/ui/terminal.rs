@@ -27,7 +27,8 @@ pub async fn agrees(question: &str, default: bool, handle: &CancelHandle) -> Res
 
 /// Asks for the value of a param until it fits. None for an empty line.
 pub async fn value(user: &str, param: &Param, handle: &CancelHandle) -> Result<Option<String>, Exit> {
-    let (name, kind) = (escape(&param.name.value), param.limits.kind.value);
+    let name = escape(&param.name.value);
+    let kind = param.limits.kind.value;
     let about = param.description.as_ref().map(|about| format!(" {}.", about.trim().trim_end_matches('.')));
     let example = param.example.as_ref().map(|example| format!(" For example: {example}"));
     let text = format!("{user} needs `{name}`.{}{}", about.unwrap_or_default(), example.unwrap_or_default());

@@ -16,7 +16,9 @@ pub fn look_up(
     runbook: &str,
     activity: &watch::Sender<RunActivity>,
 ) -> AbortOnDropHandle<()> {
-    let (location, runbook, activity) = (location.clone(), runbook.to_owned(), activity.clone());
+    let location = location.clone();
+    let runbook = runbook.to_owned();
+    let activity = activity.clone();
     task::spawn_owned(async move {
         // a connection of its own: the run's writes must not queue behind it
         if !activity.is_closed()

@@ -17,7 +17,8 @@ const GROUPS: [(&str, &[&str]); 6] = [
 /// The command with a help that lists its verbs in groups. Scripts read the verbs from `Commands:` to the next empty line,
 /// each after two spaces, so no empty line parts the groups.
 pub fn grouped(command: Command) -> Command {
-    let (header, literal) = (*command.get_styles().get_header(), *command.get_styles().get_literal());
+    let header = *command.get_styles().get_header();
+    let literal = *command.get_styles().get_literal();
     let wide = command.get_subcommands().map(|verb| verb.get_name().len()).max().unwrap_or_default();
     let mut help = format!("{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{header}Commands:{header:#}\n");
     for (task, names) in GROUPS {

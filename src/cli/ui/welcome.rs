@@ -51,7 +51,8 @@ fn with(file: &Path) -> Vec<Command> {
     let has = |ending: &str| project::find(&name, ending).exists();
     let inventory = ["inventory.yaml", "inventory"].into_iter().find(|file| Path::new(file).exists());
     let inventory = inventory.unwrap_or("INVENTORY");
-    let (tested, drilled) = (has(".test.yaml"), has(".drill.yaml"));
+    let tested = has(".test.yaml");
+    let drilled = has(".drill.yaml");
     let name = escape(&name.display().to_string());
     let mut all = vec![("refloat validate".to_owned(), "find mistakes, offline")];
     all.extend(tested.then(|| (format!("refloat test {name}"), "try it on simulated hosts, offline")));

@@ -74,7 +74,9 @@ pub async fn serve_duties(
     service: DutyRequest,
 ) -> Result<(Vec<(Duty, DutyResult)>, bool), JournalBreakdown> {
     let plan = Arc::clone(&setup.plan);
-    let (log, by, duties) = (setup.log.clone(), setup.facts.operator.clone(), &service.duties.clone());
+    let log = setup.log.clone();
+    let by = setup.facts.operator.clone();
+    let duties = &service.duties.clone();
     let (lifts, own): (Vec<Duty>, Vec<Duty>) = service.duties.into_iter().partition(|duty| is_hook(&duty.step));
     let service = DutyRequest { duties: own, ..service };
     let (mut run, at) = Run::new(setup, Box::new(LiveDriver));
@@ -204,7 +206,8 @@ impl Run {
             }
             Err(Halt::Journal(error)) => return Err(error),
         };
-        let (mut all, mut held_up) = (Vec::new(), HashMap::new());
+        let mut all = Vec::new();
+        let mut held_up = HashMap::new();
         for duty in &service.duties {
             let served = match obstacle(duty).or_else(|| refusal.clone()).or_else(|| held_up.get(&duty.host).cloned()) {
                 _ if self.cancel.ends().await => {
@@ -287,12 +290,14 @@ impl Run {
 
     /// Runs a step in each pass of its enclosing loops that was opened for `host`. Returns the reason if all were skipped.
     async fn each_pass(&self, at: &WalkPosition, step: &Step, host: &str) -> Result<Option<String>, (String, Halt)> {
-        let (plan, state) = (Arc::clone(&self.plan), self.log.state());
+        let plan = Arc::clone(&self.plan);
+        let state = self.log.state();
         let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
         let of_host = openings.filter(|opening| opening.hosts.iter().any(|known| known == host));
         let passes: IndexSet<&[u32]> = of_host.map(|opening| &*opening.pass).collect();
         let around = loop_around(&plan.runbook, step);
-        let (mut skipped, mut done) = (None, false);
+        let mut skipped = None;
+        let mut done = false;
         for pass in passes {
             let mut here = at.in_pass(pass.to_vec());
             if let Some((group, depth)) = around {

@@ -16,7 +16,8 @@ pub fn kept(state: &RunState) -> Option<String> {
     let hosts: IndexSet<&str> = on.filter(|host| !state.has_discarded(host)).collect();
     let trees: Vec<String> =
         state.set_aside().iter().map(|[host, path, aside]| format!(", {path} in {host}:{aside}")).collect();
-    let (run, hosts) = (&state.header().run, hosts.into_iter().collect::<Vec<_>>().join(", "));
+    let run = &state.header().run;
+    let hosts = hosts.into_iter().collect::<Vec<_>>().join(", ");
     let places = format!("~/.refloat/{run} on {hosts}{}", trees.concat());
     (!hosts.is_empty()).then(|| format!("kept for an undo: {places}; to free it: refloat undo {run} --discard"))
 }

@@ -73,7 +73,8 @@ impl Run {
         duties: &[(&Duty, &Step)],
         attended: bool,
     ) -> Result<(), Halt> {
-        let (mut changes, mut doubts) = (IndexMap::<_, Vec<&str>>::new(), IndexSet::new());
+        let mut changes = IndexMap::<_, Vec<&str>>::new();
+        let mut doubts = IndexSet::new();
         for &(duty, late) in duties {
             let at = self.place_of_duty(at, duty, late);
             let own = changes_of(&at, late, &duty.host);
@@ -145,7 +146,8 @@ impl Run {
 
 /// Describes the changes that a late step may make for a host. The title of a step or group stands for its commands.
 fn changes_of(at: &WalkPosition, late: &Step, host: &str) -> Vec<String> {
-    let (all, mut lines) = (late.and_inside(), IndexSet::new());
+    let all = late.and_inside();
+    let mut lines = IndexSet::new();
     for &step in all.iter().filter(|step| step.changes_hosts()) {
         let (at, StepBody::Action(action), Some(selector)) = (at.later_at(step), &step.body, &step.hosts) else {
             continue;

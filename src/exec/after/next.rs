@@ -11,9 +11,11 @@ use refloat_runbook::{Step, StepBody};
 impl Run {
     /// Builds the `next` lines of a stopped run. Commands that the stop itself names come first.
     pub(crate) async fn next(&self, at: &WalkPosition, path: &str, stop: &RunStop) -> Vec<String> {
-        let (run, state) = (self.log.run(), self.log.state());
+        let run = self.log.run();
+        let state = self.log.state();
         let names = |command: &str| stop.next.iter().any(|line| line.contains(command));
-        let (resume, undo) = (format!("refloat resume {run}"), format!("refloat undo {run}"));
+        let resume = format!("refloat resume {run}");
+        let undo = format!("refloat undo {run}");
         let mut commands = Vec::new();
         // `resume` refuses to continue after an undo with an unknown outcome, a start by somebody else, or changed facts
         if !names(&resume)

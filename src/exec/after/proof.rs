@@ -94,7 +94,8 @@ impl Run {
     /// The paths of the earlier steps whose result holds now, before any duty.
     pub(crate) async fn results_that_hold(&self, at: &WalkPosition, earlier: &[&Step]) -> Vec<String> {
         let asked = earlier.iter().map(|&step| async move {
-            let (at, hosts) = (at.later_at(step), self.proved_on(step)?);
+            let at = at.later_at(step);
+            let hosts = self.proved_on(step)?;
             let guards = self.guards();
             let judged =
                 tokio::time::timeout(GLANCE, guards.judge(&at, result(step), step, &hosts)).await.ok()?.ok()?;

@@ -83,7 +83,8 @@ impl Check<'_> {
             }
             Some(until) => {
                 let root = self.by_root(step, &placement);
-                let (step, makes) = (step.id.value.clone(), self.unrendered(action));
+                let step = step.id.value.clone();
+                let makes = self.unrendered(action);
                 let change = PredictedChange {
                     step,
                     makes,
@@ -151,7 +152,8 @@ impl Check<'_> {
                 (forecast, None, None)
             }
             (Rendered::Ready(ready, hole), Some(Ok(verdict))) => {
-                let (makes, body) = (ready.makes(), Digest::of(ready.body()));
+                let makes = ready.makes();
+                let body = Digest::of(ready.body());
                 if !matches!(verdict, Prediction::Blocked(..)) {
                     self.dry.known().passed.insert(super::outage::subject(&placement.executor, &*ready));
                 }
@@ -214,7 +216,8 @@ impl Check<'_> {
         };
         let makes = ready.makes();
         let known = self.dry.known();
-        let (changes, on) = (&known.changes, &placement.executor);
+        let changes = &known.changes;
+        let on = &placement.executor;
         let same = changes.on(on).find(|change| makes.thing.is_some() && change.makes.thing == makes.thing);
         let alike = same.is_some_and(|same| same.body == Some(Digest::of(ready.body())));
         let unknown = |step: &str, words: &str, text: String| Forecast::UnknownUntil {

@@ -62,7 +62,8 @@ impl Check<'_> {
                 findings.add_open();
                 continue;
             }
-            let (guards, one) = (self.run.guards(), std::slice::from_ref(guard));
+            let guards = self.run.guards();
+            let one = std::slice::from_ref(guard);
             let foreseen = |judgements: &[GuardJudgement]| -> Vec<_> {
                 judgements.iter().flat_map(|judgement| self.judged(step, guard, judgement, asked)).collect()
             };
@@ -202,7 +203,8 @@ impl Check<'_> {
         let found = self.run.cancel.unless_stopped(found).await?;
         let mut kept: Option<&str> = None;
         for (placement, found) in placements.iter().zip(&found) {
-            let (host, id) = (placement.subject.as_str(), &step.id.value);
+            let host = placement.subject.as_str();
+            let id = &step.id.value;
             let failure = found.iter().find_map(|(name, _, reading)| {
                 let error = reading.as_ref()?.value.as_ref().err().filter(|error| error.waits_for().is_none())?;
                 Some(self.run.guards().surface(self.at, step).failure(&probes[*name], error, host).prefixed(name))
@@ -215,7 +217,8 @@ impl Check<'_> {
             }
             // with several executors for one host, the first one's values count
             let counts = kept.replace(host) != Some(host);
-            let (mut read, mut against) = (Vec::new(), Vec::new());
+            let mut read = Vec::new();
+            let mut against = Vec::new();
             if counts {
                 self.at.scope.foresee(id, host);
             }

@@ -33,7 +33,8 @@ impl Check<'_> {
 
     /// The paths of the steps that wait for an awaited param, also through other steps.
     fn waiting(&self, state: &RunState) -> HashSet<String> {
-        let (mut all, mut names) = (HashSet::new(), HashSet::new());
+        let mut all = HashSet::new();
+        let mut names = HashSet::new();
         for one in state.forecasts() {
             if let Forecast::UnknownUntil { step: until, .. } = &one.forecast
                 && (self.run.plan.awaits(until) || names.contains(until.as_str()))

@@ -80,7 +80,8 @@ impl Check<'_> {
                 Some(inspect) => self.check_inspect(inspect, step, place).await?,
                 None => action.render(&HostValues::new(&self.at.scope, place, None)),
             };
-            let (id, host) = (&step.id.value, place.unwrap_or_default());
+            let id = &step.id.value;
+            let host = place.unwrap_or_default();
             let forecast = match said {
                 Ok(said) => {
                     self.at.scope.outcome(id, host, "ok");
@@ -197,7 +198,8 @@ impl Check<'_> {
             }
             _ => question.expects.words(),
         };
-        let (message, expects) = (text(question.message), text(gate.with_terms(&expects)));
+        let message = text(question.message);
+        let expects = text(gate.with_terms(&expects));
         Ok(self.foresee(step, None, Forecast::WouldAsk { message, expects }).await?)
     }
 }

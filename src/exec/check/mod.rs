@@ -210,7 +210,8 @@ impl StepDriver for DryRun {
         ended: Result<StepSuccess, HaltedStep>,
     ) -> BoxFuture<'a, Result<StepSuccess, HaltedStep>> {
         Box::pin(async move {
-            let (check, here) = (self.check(run, at), |halt: Halt| (step.path.clone(), halt));
+            let check = self.check(run, at);
+            let here = |halt: Halt| (step.path.clone(), halt);
             match ended {
                 Ok(StepSuccess::Skipped(why)) => {
                     let (code, reason) = why.explain(run.redactor());
@@ -341,7 +342,8 @@ impl Check<'_> {
             Ok(Wanted::No(why)) => return Ok(StepSuccess::Skipped(why)),
             _ if self.dry.first_looks && step.needs_person() => {
                 self.stop_looking(step);
-                let (until, reason) = ("a person starts a run".to_owned(), self.run.redactor().redact("not looked at"));
+                let until = "a person starts a run".to_owned();
+                let reason = self.run.redactor().redact("not looked at");
                 self.foresee(step, None, Forecast::UnknownUntil { step: until, reason }).await?;
                 return Ok(StepSuccess::Ok);
             }

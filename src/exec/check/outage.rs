@@ -74,7 +74,8 @@ impl Check<'_> {
         let found = self.ask(&all).await?;
         let mut told = HashSet::new();
         for lack in found.into_iter().filter(|lack| today(lack.of) != Some(Today::Blocked)) {
-            let (of, why) = (lack.of, self.in_words(&lack));
+            let of = lack.of;
+            let why = self.in_words(&lack);
             let is_spared =
                 is_real && (matches!(of.role, NeedRole::Undo | NeedRole::MainPath) || today(of) == Some(Today::MayRun));
             match self.doubt(&lack).or_else(|| is_spared.then(|| "a run can start without it".to_owned())) {

@@ -264,7 +264,8 @@ impl Engine {
         dry: Option<&mut DryRunOptions>,
     ) -> Result<ClaimedRun, EngineError> {
         let NewRun { id, reason, origin, checkout, from, skip, overrule, approvers, drill, .. } = new;
-        let (redactor, clock) = (plan.redactor(), Arc::clone(&self.clock));
+        let redactor = plan.redactor();
+        let clock = Arc::clone(&self.clock);
         let mode = if dry.is_some() { RunMode::Check } else { RunMode::Run };
         let diagnosis = dry.as_ref().and_then(|dry| dry.diagnosis.as_ref());
         let diagnosis = diagnosis.map(|found| found.map(|text| redactor.redact(text)));
@@ -368,7 +369,8 @@ impl Engine {
         let redactor = plan.redactor();
         let lock = self.lock(&plan, run).await?;
         // templates see the same facts when another user resumes the run
-        let (started_at, operator) = (state.opened().rfc3339(), operator.clone());
+        let started_at = state.opened().rfc3339();
+        let operator = operator.clone();
         let folder = folder.as_ref().and_then(|folder| project::here(folder.as_str().into()));
         let facts = RunFacts { id: run.to_string(), started_at, mode: "run", operator, folder };
         let resumed = RunTakeover { retry_failed, ..self.resumed(verb, reason, &redactor) };

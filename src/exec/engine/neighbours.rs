@@ -72,8 +72,10 @@ impl OtherRuns {
     async fn record(&self, other: &OtherPause, by: &RunId, is_taken: bool) -> Result<bool, JournalError> {
         let StoredRun { state, end, .. } = StoredRun::read(&self.journal, other.run.clone()).await?;
         let (hook, _) = hooks::of(&other.duty.step).unwrap_or(("", hooks::HookMoment::Pause));
-        let (redactor, why) = (Redactor::default(), format!("run {by} has brought the host back"));
-        let (host, by) = (other.duty.host.as_str(), self.process.operator.clone());
+        let redactor = Redactor::default();
+        let why = format!("run {by} has brought the host back");
+        let host = other.duty.host.as_str();
+        let by = self.process.operator.clone();
         let duties = HookDuties { state: &state, hook, host, by, redactor: &redactor };
         // a host that has been silent ever since was never paused
         let pause = state.step(&other.duty.step, UnitPhase::Apply);

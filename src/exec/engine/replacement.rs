@@ -56,13 +56,15 @@ pub(super) async fn update(
     let StoredRun { state, end, .. } = StoredRun::read(journal, run.clone()).await?;
     let redactor = Redactor::default();
     let event = |duty: &Duty| {
-        let (step, host) = (duty.step.clone(), duty.host.clone());
+        let step = duty.step.clone();
+        let host = duty.host.clone();
         let successor = later.iter().find(|other| replaces(other, duty)).map(|other| &other.header().run);
         // a run that was pruned has not been undone
         let is_kept = |id: &RunId| later.iter().any(|other| other.header().run == *id);
         match successor {
             Some(id) if duty.end.is_none() => {
-                let (by, reason) = (process.operator.clone(), redactor.redact(format!("replaced by run {id}")));
+                let by = process.operator.clone();
+                let reason = redactor.redact(format!("replaced by run {id}"));
                 Some(EventKind::DutyClosed { step, host, by, reason, done: false, replaced_by: Some(id.clone()) })
             }
             None if duty.replaced_by().is_some_and(is_kept) && !state.was_undone() => {

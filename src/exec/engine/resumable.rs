@@ -30,7 +30,8 @@ pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resuma
         }
         None => None,
     };
-    let (mut others, mut can) = (Vec::new(), None);
+    let mut others = Vec::new();
+    let mut can = None;
     // skips dry runs, which cannot be resumed
     for run in journal.openings(|opened| (opened.mode == RunMode::Run).then(|| opened.run.clone())).await? {
         let Ok(summary) = journal.summary(&run).await else { continue };
@@ -75,7 +76,9 @@ type Changed = HashMap<String, (Timestamp, RunId)>;
 /// The hosts of a run that other runs have changed after it. A run that started later counts as later whatever the
 /// clock says, unless this one was resumed since.
 fn changed_since(of: &RunState, others: &[RunSummary]) -> Changed {
-    let (ours, run, went_on) = (changed(of), &of.header().run, !of.sessions().is_empty());
+    let ours = changed(of);
+    let run = &of.header().run;
+    let went_on = !of.sessions().is_empty();
     let mut since = Changed::new();
     for other in others.iter().filter(|other| other.run() != run) {
         let began_later = !went_on && other.run() > run;

@@ -86,7 +86,9 @@ impl<'a> Resumption<'a> {
 
     /// Refuses to skip a step that the plan lacks, or one that needs approvers.
     pub fn check_skips(&self, plan: &Plan, run: &RunId) -> Result<(), EngineError> {
-        let (steps, skip, run) = (plan.runbook.all_steps(), self.request.skip, run.clone());
+        let steps = plan.runbook.all_steps();
+        let skip = self.request.skip;
+        let run = run.clone();
         if let Some(step) = skip.iter().find(|path| !steps.iter().any(|step| step.path == **path)) {
             return Err(EngineError::NoStep { run, step: step.clone() });
         }

@@ -103,7 +103,9 @@ impl<T> RunSession<T> {
         }
         let span = debug_span!("run", id = %log.run());
         let ended_log = log.clone();
-        let (again, takeover, dry) = (None, None, DryRunOptions::default());
+        let again = None;
+        let takeover = None;
+        let dry = DryRunOptions::default();
         let setup = RunSetup {
             plan,
             log,

@@ -78,7 +78,8 @@ impl VoteCollector<'_> {
         }
         let briefing = GateBriefing::new(at, request.step, request.hosts, request.value, self.skips, self.log);
         let mut calls = self.operator.approvers(&request.step.path, request.approvers);
-        let (mut announced, served) = (0, self.operator.is_served());
+        let mut announced = 0;
+        let served = self.operator.is_served();
         while missing() > 0 {
             if announced != missing() {
                 announced = missing();
@@ -168,7 +169,8 @@ impl VoteCollector<'_> {
         // a hidden answer must stay out of the digest; the nonce keeps a later question from matching this one
         let once = (step.sensitive && answer.is_some()).then(refloat_base::ids::nonce);
         let shown = facts.iter().filter(|(name, _)| !(step.sensitive && matches!(name.as_str(), "item" | "answer")));
-        let (run, shown) = (self.log.run().as_str(), shown.collect::<Vec<_>>());
+        let run = self.log.run().as_str();
+        let shown = shown.collect::<Vec<_>>();
         let question = Digest::of(serde_json::json!([run, step.path, asked.key, shown, once]).to_string());
         Poll { request, facts, question }
     }
@@ -231,7 +233,8 @@ impl Poll<'_> {
     }
 
     fn view(&self, state: &RunState, briefing: &GateBriefing, reader: &AuthenticatedUser) -> ApprovalView {
-        let (header, step) = (state.header(), self.request.step);
+        let header = state.header();
+        let step = self.request.step;
         let left = |deadline: Instant| std::time::Duration::from_secs((deadline - Instant::now()).as_secs());
         let sources = header.origin.iter().flat_map(|origin| &origin.inventory).map(Redacted::as_str);
         let about = [

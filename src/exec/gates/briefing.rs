@@ -36,7 +36,9 @@ impl GateBriefing {
         skips: &SkippedSteps,
         log: &RunLog,
     ) -> Self {
-        let (scope, state, plan) = (at.scope.clone(), log.state(), at.scope.plan());
+        let scope = at.scope.clone();
+        let state = log.state();
+        let plan = at.scope.plan();
         if let Some(answer) = answer
             && !gate.sensitive
         {
@@ -109,8 +111,8 @@ fn done(path: &str, state: &RunState) -> Vec<HostView> {
     let keys = state.step(path, UnitPhase::Apply).into_iter().flat_map(|step| &step.units);
     let mut last = IndexMap::new();
     for unit in keys.filter_map(|key| state.unit(key)) {
-        let (start, failed) =
-            (&unit.start, unit.end.as_ref().map(|end| &end.outcome).filter(|outcome| !outcome.is_good()));
+        let start = &unit.start;
+        let failed = unit.end.as_ref().map(|end| &end.outcome).filter(|outcome| !outcome.is_good());
         let what = failed
             .map_or_else(|| start.summary.to_string(), |outcome| format!("{} ({})", start.summary, outcome.name()));
         let state = if failed.is_some() { HostState::Failed } else { HostState::Done };

@@ -127,8 +127,8 @@ impl Gates<'_> {
             return Ok(StepSuccess::Skipped(SkipCause::ByOperator(by)));
         }
         if let Some(approvers) = gate.approvers.as_deref().or(required.as_ref()) {
-            let (asked, answer) =
-                (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
+            let asked = question.stored(&at.pass, self.log.redactor());
+            let answer = value.is_some().then_some(text.as_str());
             let request = ApprovalRequest { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
             self.approve(at, &request).await?;
         }
@@ -302,7 +302,8 @@ impl Gates<'_> {
             return Ok(Accepted { text: text.to_owned(), value, itself: false, skipped_by: skipper(by, text) });
         }
         self.log.write([due.into()]).await?;
-        let (links, reply) = (self.guards.hosts, Box::pin(self.wait_for_reply(at, question, gate, step, hosts)));
+        let links = self.guards.hosts;
+        let reply = Box::pin(self.wait_for_reply(at, question, gate, step, hosts));
         let reply = async {
             if self.operator.has_answer(question) {
                 return reply.await;
@@ -505,7 +506,8 @@ fn decide(question: &OperatorQuestion, opened: Opened) -> Decided {
         },
         Opened::By(OperatorReply::Nobody(why)) => nobody(GateAnswer::Refused, format!("{not}: {why}")),
         Opened::Itself(_) => {
-            let (by, text) = ("its `done_when`".to_owned(), "it holds".to_owned());
+            let by = "its `done_when`".to_owned();
+            let text = "it holds".to_owned();
             Decided { answer: GateAnswer::Accepted, by, text, value: Ok(None) }
         }
         Opened::Expired => nobody(GateAnswer::Expired, format!("{not} in time")),

@@ -88,7 +88,8 @@ impl Guards<'_> {
         mut hosts: Vec<String>,
     ) -> Result<Vec<String>, Halt> {
         self.log.with_state(|state| hosts.retain(|host| !state.has_backup(host)));
-        let (mut kept, mut lacking) = (Vec::new(), Vec::new());
+        let mut kept = Vec::new();
+        let mut lacking = Vec::new();
         'hosts: for host in hosts {
             let may_count = |other: &Step| {
                 !other.backed_up.is_empty() && !self.log.with_state(|state| has_failed(state, other, &host))

@@ -29,7 +29,8 @@ impl Guards<'_> {
     /// Remembers a service that a step has started, or forgets one that it has stopped.
     pub(crate) fn note_service(&self, host: &str, change: Option<ServiceChange>) {
         let Some(change) = change else { return };
-        let (mut services, key) = (self.services.lock(), (host.to_owned(), change.name.clone()));
+        let mut services = self.services.lock();
+        let key = (host.to_owned(), change.name.clone());
         if change.starts {
             services.insert(key, (change, Instant::now()));
         } else {

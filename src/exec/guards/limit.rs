@@ -121,8 +121,10 @@ impl Guards<'_> {
         host: &Placement,
         limit: &WaitLimit<'_>,
     ) {
-        let (surface, mut highs) = (self.surface(at, step), Highs::default());
-        let (mut next_note, mut failures) = (Instant::now(), 0);
+        let surface = self.surface(at, step);
+        let mut highs = Highs::default();
+        let mut next_note = Instant::now();
+        let mut failures = 0;
         loop {
             sleep(READ_EVERY.min(limit.within / 8)).await;
             let reading = match surface.read("progress", probe, host).await.value {

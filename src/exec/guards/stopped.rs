@@ -45,7 +45,8 @@ fn stands(state: &RunState, stop: &Step, starts: &[&Step], host: &str) -> bool {
 impl Guards<'_> {
     /// Refuses a change on these hosts if a service runs there that must stay stopped.
     pub(crate) async fn require_stopped(&self, at: &WalkPosition, step: &Step, hosts: &[&str]) -> Result<(), Halt> {
-        let (all, mut looks) = (self.plan.runbook.all_steps(), Vec::new());
+        let all = self.plan.runbook.all_steps();
+        let mut looks = Vec::new();
         for stop in all.iter().take_while(|other| other.path != step.path).filter(|stop| guards(stop, step)) {
             let starts: Vec<&Step> = all.iter().copied().filter(|other| restarts(other, stop)).collect();
             for host in hosts.iter().filter(|host| self.log.with_state(|state| stands(state, stop, &starts, host))) {
@@ -58,8 +59,8 @@ impl Guards<'_> {
     /// Asks the service manager, and the stop's `verify` for a process that was started by hand.
     async fn require_stopped_on(&self, at: &WalkPosition, stop: &Step, host: &str) -> Result<(), Halt> {
         let (StepBody::Action(action), Some(link)) = (&stop.body, self.hosts.link(host)) else { return Ok(()) };
-        let (at, hosts) =
-            (&at.with(at.scope.around(&stop.path).of_items(at.scope.items().cloned())), [host.to_owned()]);
+        let at = &at.with(at.scope.around(&stop.path).of_items(at.scope.items().cloned()));
+        let hosts = [host.to_owned()];
         let Some(service) =
             at.prepare(&**action, stop, [&Placement::at(host)])?.pop().and_then(|prepared| prepared.service())
         else {
@@ -67,7 +68,8 @@ impl Guards<'_> {
         };
         let (runs, judged) =
             tokio::join!(service.is_reversed(link.look()), self.judge_once(at, &stop.verify, stop, &hosts));
-        let (name, judged) = (&service.name, judged?);
+        let name = &service.name;
+        let judged = judged?;
         if matches!(runs, Ok(true)) || judged.iter().any(|judgement| judgement.verdict == GuardTruth::Fails) {
             let why = format!("{host}: something has started {name}, which must stay stopped");
             let then =

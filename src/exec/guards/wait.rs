@@ -96,7 +96,8 @@ impl Guards<'_> {
             return Ok((Vec::new(), hosts));
         }
         let asked = join_all(hosts.iter().map(|host| self.done_on(at, step, host))).await;
-        let (mut done, mut open) = (Vec::new(), Vec::new());
+        let mut done = Vec::new();
+        let mut open = Vec::new();
         for (host, judgements) in hosts.into_iter().zip(asked) {
             match judgements? {
                 Some(judgements) => {
@@ -163,7 +164,8 @@ impl Guards<'_> {
         let Patience { limit, every, hold } = patience;
         let began = Instant::now();
         let mut since: Option<Instant> = None;
-        let (mut said, mut lost_since) = (false, None);
+        let mut said = false;
+        let mut lost_since = None;
         loop {
             let asked = Instant::now();
             let judgements = self.judge(at, guards, step, hosts).await.map_err(|_| cancelled())?;

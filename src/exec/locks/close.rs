@@ -25,7 +25,9 @@ impl CloseRequest<'_> {
 
     async fn close(&self, link: &dyn Link) -> Result<Option<u64>, LinkError> {
         let root = link.become_user("root").await.inspect(|()| link.share_lock());
-        let (locks, run, mut found) = (link.locks().await?, self.run.as_str(), None);
+        let locks = link.locks().await?;
+        let run = self.run.as_str();
+        let mut found = None;
         if locks.holders.iter().any(|holder| holder.run == run) {
             let ticket = LockTicket { token: format!("{}.1", self.own), owner: self.by.into(), over: Some(run.into()) };
             found = Some(match link.lock(&ticket).await? {

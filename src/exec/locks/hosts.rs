@@ -144,7 +144,10 @@ impl HostLocks<'_> {
     /// Locks the hosts that this ticket can, and returns the others with their holders.
     async fn lock_with(&self, ticket: &LockTicket) -> Result<Vec<(&str, LockHolder)>, Halt> {
         let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_lockable(name)).collect();
-        let (mut over, mut reached, mut held, mut silent) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut over = Vec::new();
+        let mut reached = Vec::new();
+        let mut held = Vec::new();
+        let mut silent = Vec::new();
         for (link, answer) in self.ask(ticket).await {
             let host = link.host();
             match answer {

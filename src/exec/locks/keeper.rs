@@ -25,7 +25,8 @@ async fn replace(link: &dyn Link, kept: &RunRecord, record: &UnfinishedRun) {
 
 impl HostLocks<'_> {
     fn records(&self) -> HashMap<&str, UnfinishedRun> {
-        let (book, owner) = (&self.plan.runbook, &self.hosts.ticket.owner);
+        let book = &self.plan.runbook;
+        let owner = &self.hosts.ticket.owner;
         self.log.with_state(|state| UnfinishedRun::of_each(book, state, owner, self.hosts.links.keys()))
     }
 
@@ -46,7 +47,8 @@ impl HostLocks<'_> {
             return;
         }
         let stage = self.log.with_state(|state| state.header().stage_of(step).map(str::to_owned));
-        let (mut records, told) = (self.records(), &self.hosts.records);
+        let mut records = self.records();
+        let told = &self.hosts.records;
         let news = self.links().into_iter().filter_map(|link| {
             let mut told = told.lock();
             let before = told.get(link.host());
@@ -74,8 +76,10 @@ impl HostLocks<'_> {
         if !self.is_shared() || !has_locked {
             return Ok(());
         }
-        let (run, all) = (self.log.run(), self.read().await);
-        let (mut heritage, mut closed) = (IndexMap::<&str, Heritage>::new(), Vec::new());
+        let run = self.log.run();
+        let all = self.read().await;
+        let mut heritage = IndexMap::<&str, Heritage>::new();
+        let mut closed = Vec::new();
         for (link, records) in &all {
             for (kept, mut record) in predecessors(records, run.as_str(), &self.plan.runbook.name.value) {
                 let of = heritage.entry(&kept.run).or_default();
@@ -133,7 +137,8 @@ impl HostLocks<'_> {
         let all = self.read().await;
         let each = all.iter().filter_map(|(link, all)| {
             let kept = all.iter().find(|record| record.run == self.log.run().as_str())?;
-            let (mut before, now) = (UnfinishedRun::parse(kept), records.remove(link.host())?);
+            let mut before = UnfinishedRun::parse(kept);
+            let now = records.remove(link.host())?;
             let record = if before.closed.is_some() {
                 before.paused.retain(|pause| now.paused.iter().any(|still| still.hook == pause.hook));
                 before
@@ -160,7 +165,8 @@ struct Heritage {
 impl Heritage {
     /// Takes a pause from the record on a host, if this run has the same one.
     fn takes(&mut self, state: &RunState, pause: &RecordedPause, host: &str) -> bool {
-        let (step, host) = (HookMoment::Pause.path(&pause.hook), pause.host(host));
+        let step = HookMoment::Pause.path(&pause.hook);
+        let host = pause.host(host);
         let is_own = state.open_duties().any(|duty| duty.step == step && duty.host == host);
         let inherited = InheritedPause { step, host: host.to_owned(), stopped: pause.stopped };
         if !is_own {

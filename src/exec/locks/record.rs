@@ -126,7 +126,8 @@ fn pauses<'a>(book: &Runbook, state: &'a RunState) -> Vec<(&'a str, RecordedPaus
     let mut stopped = None;
     let each = state.open_duties().filter_map(|duty| {
         let (hook, _) = hooks::of(&duty.step)?;
-        let (pause, lift) = (book.hook_step(hook, HookMoment::Pause)?, book.hook_step(hook, HookMoment::Lift)?);
+        let pause = book.hook_step(hook, HookMoment::Pause)?;
+        let lift = book.hook_step(hook, HookMoment::Lift)?;
         let StepBody::Use(lift) = &lift.body else { return None };
         let own = RecordedPause {
             hook: hook.to_owned(),
@@ -148,7 +149,8 @@ pub(super) fn predecessors<'a>(
 ) -> Vec<(&'a RunRecord, UnfinishedRun)> {
     let mut others: Vec<_> =
         records.iter().filter(|kept| kept.run != run).map(|kept| (kept, UnfinishedRun::parse(kept))).collect();
-    let (mut heirs, mut found) = (HashSet::from([run]), Vec::new());
+    let mut heirs = HashSet::from([run]);
+    let mut found = Vec::new();
     while let Some(at) = others.iter().position(|(kept, record)| {
         record.runbook == runbook || kept.successor.as_deref().is_some_and(|successor| heirs.contains(successor))
     }) {

@@ -54,7 +54,8 @@ pub(crate) fn has_lock(plan: &Plan) -> bool {
 
 /// The runbook's locks as the journal records them, if it has any.
 pub fn recorded(plan: &Arc<Plan>) -> Option<HeldLocks> {
-    let (names, redactor) = (names(plan).ok().filter(|names| !names.is_empty())?, plan.redactor());
+    let names = names(plan).ok().filter(|names| !names.is_empty())?;
+    let redactor = plan.redactor();
     let names = names.into_iter().map(|name| redactor.redact(name)).collect();
     Some(HeldLocks { inventory: redactor.redact(plan.inventory.name()), names })
 }

@@ -161,7 +161,8 @@ impl Prompts<'_> {
         };
         let goes_on = question.expects.accepts(&text).is_ok() && text != ExpectedAnswer::STOP;
         let answer = if goes_on { GateAnswer::Accepted } else { GateAnswer::Refused };
-        let (step, typed) = (question.step.clone(), self.log.redactor().redact(&text));
+        let step = question.step.clone();
+        let typed = self.log.redactor().redact(&text);
         self.log.write([EventKind::Answered { step, by: by.clone(), answer, text: typed }]).await?;
         Ok(match text.as_str() {
             ExpectedAnswer::SKIP if goes_on => Ok(StepDecision::Skip(SkipCause::ByOperator(by))),

@@ -176,7 +176,8 @@ impl RemoteOperator {
             return Err(stranger());
         }
         let (sender, replied) = oneshot::channel();
-        let (person, (question, ballot)) = (AuthenticatedUser { name: by.to_owned(), uid: None }, vote.unzip());
+        let person = AuthenticatedUser { name: by.to_owned(), uid: None };
+        let (question, ballot) = vote.unzip();
         let call = ApproverCall {
             person,
             question,
@@ -226,7 +227,8 @@ impl Operator for RemoteOperator {
         }
         Box::pin(async move {
             let (sender, reply) = oneshot::channel();
-            let (expects, sensitive) = (question.expects.clone(), question.is_sensitive(&self.plan.runbook));
+            let expects = question.expects.clone();
+            let sensitive = question.is_sensitive(&self.plan.runbook);
             *self.asked.lock() = Some(Asked { expects, sensitive, keys: VecDeque::new(), reply: Some(sender) });
             reply.await.unwrap_or_else(|_| OperatorReply::Nobody("another question took its place".to_owned()))
         })

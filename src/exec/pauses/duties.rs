@@ -23,7 +23,9 @@ impl HookDuties<'_> {
     }
 
     fn open(&self, moment: HookMoment, why: &str) -> Option<EventKind> {
-        let (step, host, reason) = (moment.path(self.hook), self.host.to_owned(), self.redactor.redact(why));
+        let step = moment.path(self.hook);
+        let host = self.host.to_owned();
+        let reason = self.redactor.redact(why);
         (!self.is_open(moment)).then_some(EventKind::DutyOpened { step, host, reason })
     }
 
@@ -51,7 +53,8 @@ impl HookDuties<'_> {
 
     /// The pause is to be lifted, and this process cannot do it.
     pub(crate) fn owe_lift(&self, why: &str) -> Vec<EventKind> {
-        let (step, phase) = (HookMoment::Lift.path(self.hook), UnitPhase::Apply);
+        let step = HookMoment::Lift.path(self.hook);
+        let phase = UnitPhase::Apply;
         // only a step that was opened can have a duty
         let unknown = self.state.step(&step, phase).is_none().then(|| {
             let outcome = SkipCause::Unreachable(vec![self.host.to_owned()]).outcome(self.redactor);

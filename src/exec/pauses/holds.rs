@@ -54,7 +54,8 @@ fn puts_in_service(step: &Step) -> Option<bool> {
 /// finished run, which would have started the host again.
 fn in_service(book: &Runbook, state: &RunState, is_finished: bool) -> IndexMap<String, bool> {
     let decides = |(step, unit): (&Step, &UnitState)| {
-        let (runs, is_good) = (puts_in_service(step)?, unit.end.as_ref().is_some_and(|end| end.outcome.is_good()));
+        let runs = puts_in_service(step)?;
+        let is_good = unit.end.as_ref().is_some_and(|end| end.outcome.is_good());
         let counts = if runs { is_good } else { unit.may_have_had_an_effect() || is_finished && is_good };
         counts.then(|| (unit.start.unit.host().to_owned(), runs))
     };

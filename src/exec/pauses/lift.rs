@@ -41,7 +41,8 @@ impl<'a> Ending<'a> {
     fn fate(&self, pause: &Step, duties: &HookDuties<'_>) -> Option<Fate<'a>> {
         let HookDuties { state, host, .. } = *duties;
         let is_it = |duty: &Duty| duty.step == pause.path && duty.host == host;
-        let (is_asked, is_due) = (self.asked.iter().any(is_it), duties.is_open(HookMoment::Lift));
+        let is_asked = self.asked.iter().any(is_it);
+        let is_due = duties.is_open(HookMoment::Lift);
         let hold = if pause.hosts.is_some() && !is_asked && !is_due { self.held.get(host).copied() } else { None };
         let other = self.others.iter().find(|other| is_it(&other.duty) && !other.is_back && !is_asked);
         if !is_due && !duties.is_open(HookMoment::Pause) {
@@ -122,7 +123,8 @@ impl Run {
             });
         }
         let ending = Ending { held, others: &others, asked };
-        let (mut taken, mut failed) = (Vec::new(), Vec::new());
+        let mut taken = Vec::new();
+        let mut failed = Vec::new();
         for lift in book.hooks_at(HookMoment::Lift) {
             let Some((hook, pause)) =
                 lift.hook().and_then(|(hook, _)| Some((hook, book.hook_step(hook, HookMoment::Pause)?)))
@@ -157,7 +159,9 @@ impl Run {
         pause: &Step,
         ending: &Ending<'_>,
     ) -> Result<Vec<String>, JournalError> {
-        let (state, mut events, mut due) = (self.log.state(), Vec::new(), Vec::new());
+        let state = self.log.state();
+        let mut events = Vec::new();
+        let mut due = Vec::new();
         let mut notes: IndexMap<String, Vec<&str>> = IndexMap::new();
         let hosts = Self::hosts_of(at, pause);
         for host in &hosts {
@@ -206,7 +210,8 @@ impl Run {
         lift: &Step,
         hosts: Vec<String>,
     ) -> Result<IndexMap<String, DutyResult>, JournalError> {
-        let (mut reached, mut left) = (Vec::new(), IndexMap::new());
+        let mut reached = Vec::new();
+        let mut left = IndexMap::new();
         for host in &hosts {
             if let Some(skip) = self.skips.reason(lift) {
                 left.insert(

@@ -61,7 +61,8 @@ impl Run {
 
     /// The hosts that hooks need besides their own, for a process that connects only to some.
     pub(crate) fn hosts_for_hooks(&self, at: &WalkPosition) -> Vec<HostName> {
-        let (mut all, targets) = (Vec::new(), at.scope.known_targets());
+        let mut all = Vec::new();
+        let targets = at.scope.known_targets();
         for hook in self.plan.runbook.steps.iter().filter(|step| step.hook().is_some()) {
             let own = Self::hosts_of(at, hook);
             let inside = hook.and_inside().into_iter().skip(1);
@@ -185,7 +186,8 @@ impl Run {
 
     /// Turns the stop of a pause into a refusal, to which no `on_failure` of the recovery applies.
     fn without_pause(&self, at: &WalkPosition, pause: &Step, hosts: &[String], mut stop: RunStop) -> RunStop {
-        let (run, path) = (self.log.run(), &pause.path);
+        let run = self.log.run();
+        let path = &pause.path;
         let is_other = stop.reason.code == Some(ReasonCode::Locked)
             || stop.kind == StopKind::Unready && !stop.reason.text.contains(path.as_str());
         if is_other || matches!(stop.kind, StopKind::Cancelled | StopKind::Unknown) {
@@ -212,7 +214,8 @@ impl Run {
         if self.lift_of(step).is_none() || self.skips.reason(step).is_some() {
             return Ok(());
         }
-        let (state, mut events) = (self.log.state(), Vec::<EventKind>::new());
+        let state = self.log.state();
+        let mut events = Vec::<EventKind>::new();
         for host in Self::hosts_of(at, step).iter().filter(|host| at.includes(host)) {
             events.extend(self.duties(&state, hook, host).keep());
         }

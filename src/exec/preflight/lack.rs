@@ -56,7 +56,8 @@ pub(crate) fn lacks<'a>(
     let mut before = PredictedChanges::default();
     let mut all = Vec::new();
     for (n, of) in coming.iter().enumerate() {
-        let (path, on) = (of.step.path.as_str(), of.placement.executor.as_str());
+        let path = of.step.path.as_str();
+        let on = of.placement.executor.as_str();
         let own = of.action.as_ref().map(|action| action.makes()).unwrap_or_default();
         let mut found = |why, missing: Option<MissingResource<'a>>, unless| {
             let opaque =
@@ -97,8 +98,10 @@ pub(crate) fn lacks<'a>(
             found(own.blocked(missing, why), Some(missing), mended);
         }
         if !of.reads {
-            let (step, perhaps) = (path.to_owned(), !of.certain || !of.unless.is_empty());
-            let (root, only_if) = ((answers.is_root)(of), of.only_if.clone());
+            let step = path.to_owned();
+            let perhaps = !of.certain || !of.unless.is_empty();
+            let root = (answers.is_root)(of);
+            let only_if = of.only_if.clone();
             let makes = if of.action.is_some() { own } else { of.unrendered() };
             before.add(
                 &of.placement,

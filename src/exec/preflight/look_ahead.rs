@@ -158,7 +158,8 @@ impl Preflight<'_> {
         let found =
             lacks(coming, PreflightAnswers { unmet: &unmet, verdicts, is_root: &is_root }).into_iter().filter(is_new);
         let found: Vec<StepObstacle<'_>> = self.collisions(coming).chain(found.map(|(_, lack)| lack)).collect();
-        let (mut against, mut perhaps) = (IndexMap::new(), notes);
+        let mut against = IndexMap::new();
+        let mut perhaps = notes;
         let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
         let mut candidates: IndexMap<&PendingPick, IndexMap<&str, Refusal>> = IndexMap::new();
         let overruled = self.log.with_state(|state| state.header().overrule.clone());

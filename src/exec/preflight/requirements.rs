@@ -74,9 +74,11 @@ impl Preflight<'_> {
         let links = &self.hosts.links;
         // container logs are read on the controller
         let controller = links.get(HostName::CONTROLLER).and_then(|link| link.as_ref().ok());
-        let (clock, began) = (&self.clock, self.clock.now());
+        let clock = &self.clock;
+        let began = self.clock.now();
         let locking = wanted.iter().filter_map(|((host, _), needs)| {
-            let (ticket, link) = (lock?, self.hosts.link(host)?);
+            let ticket = lock?;
+            let link = self.hosts.link(host)?;
             let will_change = needs.contains_key(&NeedKind::Unlocked) && self.plan.inventory.host(host).is_some();
             will_change.then_some(async move { link.lock_ahead(ticket, &question(None, needs)).await })
         });
@@ -88,7 +90,8 @@ impl Preflight<'_> {
             let link = links.get(&host)?.as_ref().ok()?;
             Some(async move {
                 let said = ask(&**link, user.clone(), &needs).await;
-                let (now, took) = (clock.now(), clock.now().since(began));
+                let now = clock.now();
+                let took = clock.now().since(began);
                 let session =
                     if needs.contains_key(&NeedKind::Session) { no_session(&**link, user).await } else { None };
                 let (mut said, time) = said.map_or_else(|why| (Err(why), None), |(time, said)| (Ok(said), time));
@@ -105,7 +108,8 @@ impl Preflight<'_> {
         }));
         let asked = self.cancel.unless_stopped(asked).await?;
         let mut lacks = UnmetRequirements::new();
-        let (mut notes, mut silent) = (IndexSet::new(), HashSet::new());
+        let mut notes = IndexSet::new();
+        let mut silent = HashSet::new();
         for Asked { host, needs, said, ahead, session } in asked {
             if let Some(ahead) = ahead {
                 let way = if ahead > 0 { "ahead of" } else { "behind" };

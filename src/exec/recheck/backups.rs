@@ -105,7 +105,8 @@ impl<'a> Recheck<'a> {
 
     /// Whether each name of a backup's copy changes with the ID of the run.
     fn can_rename(ground: &Ground<'_>, host: &str) -> bool {
-        let (first, second) = (&ground.at.scope, &ground.at.scope.renamed(1));
+        let first = &ground.at.scope;
+        let second = &ground.at.scope.renamed(1);
         let differs = |text: &dyn AnyText| {
             let [first, second] =
                 [first, second].map(|scope| text.try_out(&HostValues::new(scope, Some(host), None)).ok());
@@ -194,7 +195,8 @@ impl<'a> Recheck<'a> {
     /// Makes the old backups among these grounds again, each with the steps that belong to it.
     pub(super) async fn save_again(&self, grounds: &[Ground<'a>]) -> Result<(), Halt> {
         for ground in grounds {
-            let (backup, copies) = (ground.step, self.due_copies(ground));
+            let backup = ground.step;
+            let copies = self.due_copies(ground);
             let hosts: Vec<&str> = copies.iter().map(OldCopy::host).collect();
             let count =
                 |state: &RunState| copies.iter().map(|copy| copies_before(state, &copy.unit.start.unit) + 1).max();

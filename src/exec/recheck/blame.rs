@@ -125,7 +125,8 @@ pub(super) fn describe(changes: &[Change<'_>]) -> String {
 impl<'a> Recheck<'a> {
     /// The changes by the steps from a position on, within a pass. A backup only adds its copy, so it is none.
     pub(super) fn changes(&self, from: usize, pass: &[u32]) -> Vec<Change<'a>> {
-        let (book, mut found) = (&self.run.plan.runbook, Vec::new());
+        let book = &self.run.plan.runbook;
+        let mut found = Vec::new();
         self.run.log.with_state(|state| {
             for &step in self.all[from..].iter().filter(|step| !book.is_backup(step)) {
                 if let StepBody::Gate(Gate { wants: GateInput::Deed, .. }) = step.body {
@@ -227,9 +228,11 @@ mod tests {
     #[test]
     fn blame_needs_the_same_thing_or_none() {
         let path = |path: &str| Subject::Path(path.to_owned());
-        let (write, command) = (HostEffects::paths("/srv/raft/peers", ["/srv/raft/peers"]), HostEffects::default());
+        let write = HostEffects::paths("/srv/raft/peers", ["/srv/raft/peers"]);
+        let command = HostEffects::default();
         let moved = HostEffects::paths("/srv/raft", ["/srv/raft", "/srv/old"]).removing("/srv/raft");
-        let (stop, web) = (HostEffects::service("web", false), Subject::Service("web".to_owned()));
+        let stop = HostEffects::service("web", false);
+        let web = Subject::Service("web".to_owned());
         let log = Subject::Store("/srv/raft".to_owned());
         let rows = [
             (path("/srv/raft/peers"), &write, true, Blame::Own),

@@ -27,7 +27,8 @@ impl<'a> Recheck<'a> {
 
     /// Doubts a change that would now be left out, on a host or for an item that is still to come.
     pub(super) fn judge_condition(&self, ground: &Ground<'a>) -> Option<Finding<'a>> {
-        let (step, now) = (ground.step, self.renewed(ground));
+        let step = ground.step;
+        let now = self.renewed(ground);
         let hosts = self.hosts.iter().filter(|host| ground.hosts.contains(host)).map(|host| Some(host.as_str()));
         let hosts: Vec<Option<&str>> = if step.hosts.is_some() { hosts.collect() } else { vec![None] };
         let listed = CurrentItems::of(step, &ground.hosts, &now.scope).ok().flatten().unwrap_or_default();
@@ -37,7 +38,8 @@ impl<'a> Recheck<'a> {
             coming.map_while(|index| self.run.progress.loops.items_of(step, Some(index))).collect();
         let mut dropped = Vec::new();
         for host in hosts {
-            let (key, on) = (host.unwrap_or_default(), host.map(|host| format!(" on {host}")).unwrap_or_default());
+            let key = host.unwrap_or_default();
+            let on = host.map(|host| format!(" on {host}")).unwrap_or_default();
             let is_listed = |item: &&Value| listed.iter().any(|items| items.of.get(key) == Some(item));
             let gone = coming.iter().filter_map(|items| items.of.get(key)).filter(|item| !is_listed(item));
             dropped.extend(gone.map(|item| (host, format!("the item {}{on}", item.to_json()))));
@@ -52,7 +54,8 @@ impl<'a> Recheck<'a> {
 
     /// Doubts a change that an earlier `end` would now keep the run from.
     pub(super) fn judge_end(&self, ground: &Ground<'a>) -> Option<Finding<'a>> {
-        let (step, now) = (ground.step, self.renewed(ground));
+        let step = ground.step;
+        let now = self.renewed(ground);
         let hosts = ground.hosts.iter().map(|host| Some(host.as_str())).chain(step.hosts.is_none().then_some(None));
         let ending = hosts.filter(|host| when::holds(&now, step, *host).unwrap_or(true));
         let text = format!("\"{}\" rests on an earlier reading. A new one would end the run there.", step.heading());

@@ -57,7 +57,8 @@ impl Terms {
 /// Drops counts, sizes, times and positions from a line, each with its unit. They change with every write.
 fn without_figures(line: &str, is_host: &dyn Fn(&str) -> bool) -> String {
     let is_figure = |word: &str| word.starts_with(|c: char| c.is_ascii_digit()) && !is_host(word);
-    let (mut kept, mut has_unit) = (Vec::new(), false);
+    let mut kept = Vec::new();
+    let mut has_unit = false;
     for written in line.split_whitespace() {
         let word = written.trim_matches(|c: char| !c.is_alphanumeric());
         let is_unit = has_unit && word.chars().all(char::is_alphabetic) && !is_host(word);
@@ -71,12 +72,14 @@ fn without_figures(line: &str, is_host: &dyn Fn(&str) -> bool) -> String {
 
 impl<'a> Recheck<'a> {
     pub(super) fn judge_consent(&self, ground: &Ground<'a>, gate: &'a Gate) -> Option<Finding<'a>> {
-        let (step, run) = (ground.step, self.run);
+        let step = ground.step;
+        let run = self.run;
         if step.flow.has_items() || run.gates().waived(&ground.at, gate, step).is_some() {
             return None;
         }
         let changes = self.changes_since_read(ground);
-        let (has_outrun, renewed) = (self.has_outrun_advice(ground, &changes), self.renewed(ground));
+        let has_outrun = self.has_outrun_advice(ground, &changes);
+        let renewed = self.renewed(ground);
         let before = Terms::of(&ground.at, &ground.at, gate, step, &ground.hosts).ok()?;
         let now = Terms::of(&renewed, &self.picked_again(ground, &renewed), gate, step, &ground.hosts);
         let is_known = now.is_ok();

@@ -116,7 +116,8 @@ impl<'a> Recheck<'a> {
 
     /// The steps that told an earlier process that the runbook fits. None counts once a change of the run stands.
     fn aged_symptoms(&self) -> Vec<Ground<'a>> {
-        let (plan, book) = (&self.run.plan, &self.run.plan.runbook);
+        let plan = &self.run.plan;
+        let book = &self.run.plan.runbook;
         if self.run.log.with_state(|state| changes(plan, state).any(|unit| !state.is_undone(&unit.start.unit))) {
             return Vec::new();
         }
@@ -170,7 +171,8 @@ impl<'a> Recheck<'a> {
         }
         let sources = self.sources(step, &texts);
         let at = self.at.with(self.at.scope.around(&step.path).renamed(self.marks_for_guard(step)));
-        let (age, aged) = (run.progress.gaps.age(&step.path, &step.path), self.aged_readings(step, &sources, &pass));
+        let age = run.progress.gaps.age(&step.path, &step.path);
+        let aged = self.aged_readings(step, &sources, &pass);
         Some(Ground { step, at, hosts, pass, is_condition, sources, aged, age })
     }
 
@@ -203,7 +205,8 @@ impl<'a> Recheck<'a> {
         let is_repeatable = |source: &&Step| source.is_reading() && !source.sensitive && !source.flow.has_items();
         let mut readings: Vec<&Step> = sources.iter().copied().filter(is_repeatable).collect();
         if let [first, .., last] = readings[..] {
-            let (changes, last) = (self.changes(self.position(&first.path), pass), self.position(&last.path));
+            let changes = self.changes(self.position(&first.path), pass);
+            let last = self.position(&last.path);
             let latest = changes.iter().map(|change| self.position(&change.step.path)).filter(|at| *at < last).max();
             readings.retain(|reading| Some(self.position(&reading.path)) > latest);
         }

@@ -56,7 +56,8 @@ impl<'a> Recheck<'a> {
 
     /// Decides what follows from a guard that no longer holds, after these changes of the run.
     fn finding(&self, ground: &Ground<'a>, judged: &Judged<'a>, changes: &[Change<'_>]) -> Option<Finding<'a>> {
-        let (step, mut hosts) = (ground.step, judged.against());
+        let step = ground.step;
+        let mut hosts = judged.against();
         let is_still = self.names_in_still(self.step, step);
         hosts.retain(|host| is_still || !self.run.progress.gaps.is_settled(&judged.key(step, *host)));
         // a wait is often for a state that the next start or stop ends
@@ -103,7 +104,8 @@ impl<'a> Recheck<'a> {
         ground: &Ground<'a>,
         is_due: &(dyn Fn(&Guard) -> bool + Sync),
     ) -> Result<Vec<Judged<'a>>, Halt> {
-        let (step, renewed) = (ground.step, self.renewed(ground));
+        let step = ground.step;
+        let renewed = self.renewed(ground);
         let mut asked = Vec::new();
         for guard in step.passed_guards().iter().filter(|guard| is_due(guard)) {
             let at = if is_live(guard) { &ground.at } else { &renewed };
@@ -130,7 +132,8 @@ impl<'a> Recheck<'a> {
         renewed: &WalkPosition,
         mut hosts: Vec<String>,
     ) -> Result<Vec<Judged<'a>>, Halt> {
-        let (step, guards) = (ground.step, self.run.guards());
+        let step = ground.step;
+        let guards = self.run.guards();
         // a `when` that has become unknown is no reason to leave the guard out
         let applies = |host: Option<&str>| {
             when::holds(&at, step, host).unwrap_or(true)
@@ -189,7 +192,8 @@ impl<'a> Recheck<'a> {
 
     /// Shows what a guard saw when it held, what it sees now, and what the run has done in between.
     fn both_readings(&self, ground: &Ground<'_>, now: &GuardJudgement, changes: &[Change<'_>]) -> String {
-        let (step, run) = (ground.step, self.run);
+        let step = ground.step;
+        let run = self.run;
         let then = run.log.with_state(|state| {
             let is_against = |host: &Option<String>| {
                 now.seen

@@ -110,7 +110,8 @@ impl Recheck<'_> {
     /// The place of a ground with the new readings, and with the values that follow from them. The targets stay.
     pub(super) fn renewed(&self, ground: &Ground<'_>) -> WalkPosition {
         let all = ground.at.scope.clone();
-        let (mut is_renewed, gaps) = (false, &self.run.progress.gaps);
+        let mut is_renewed = false;
+        let gaps = &self.run.progress.gaps;
         for step in &ground.sources {
             let at = ground.at.with(all.around(&step.path));
             let is_aged = ground.aged.iter().any(|aged| aged.path == step.path);
@@ -143,7 +144,8 @@ pub(super) fn keep(
     host: Option<&str>,
     outputs: Result<IndexMap<String, Value>, String>,
 ) {
-    let (id, host) = (&step.id.value, host.unwrap_or_default());
+    let id = &step.id.value;
+    let host = host.unwrap_or_default();
     match outputs {
         Ok(outputs) => {
             at.scope.outcome(id, host, "ok");

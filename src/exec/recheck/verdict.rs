@@ -55,7 +55,8 @@ pub(super) struct Loss<'a> {
 
 impl Recheck<'_> {
     pub(super) async fn decide(&self, findings: Vec<Finding<'_>>) -> Result<(), Halt> {
-        let (mut doubts, mut losses) = (Vec::new(), Vec::new());
+        let mut doubts = Vec::new();
+        let mut losses = Vec::new();
         let mut broken: IndexMap<&str, (&Step, Vec<GuardJudgement>)> = IndexMap::new();
         let mut outdated = None;
         let guards = self.run.guards();
@@ -120,7 +121,8 @@ impl Recheck<'_> {
 
     /// The ways to give this run up. What it has left on the hosts may take effect without it.
     async fn ways_back(&self) -> Vec<String> {
-        let (run, mut changes) = (self.run.log.run(), self.changes(0, &[]));
+        let run = self.run.log.run();
+        let mut changes = self.changes(0, &[]);
         changes.retain(|change| change.step.can_be_undone());
         let mut ways = Vec::new();
         if !changes.is_empty() && self.run.undoer().would_work(self.at).await {

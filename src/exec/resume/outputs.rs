@@ -216,7 +216,8 @@ mod tests {
 
     fn ended(found: UnitOutputs) -> UnitEnd {
         let UnitOutputs { values: outputs, unknown, spellings, whole, untouched, private } = found;
-        let (outcome, at) = (Outcome::Ok, Timestamp(0));
+        let outcome = Outcome::Ok;
+        let at = Timestamp(0);
         UnitEnd { outcome, outputs, unknown, spellings, whole, untouched, private, millis: 1, at, marked_by: None }
     }
 

@@ -55,7 +55,8 @@ impl Run {
     pub(crate) fn reenter(&self, at: &WalkPosition, group: &Step) -> Result<WalkPosition, RunStop> {
         let Some(memory) = &self.memory else { return Ok(at.same()) };
         let at = &self.retrying(at, on_failure(group), group.members(), group.hosts.is_some());
-        let (work, mut redo) = (work_in(&memory.state, at, std::slice::from_ref(group)), RedoWork::clone(&at.redo));
+        let work = work_in(&memory.state, at, std::slice::from_ref(group));
+        let mut redo = RedoWork::clone(&at.redo);
         self.after_always(memory, at, group, &work, &mut redo)?;
         Ok(at.doing_again(redo))
     }
@@ -94,7 +95,8 @@ impl Run {
             .filter(|(step, _)| effect(step) == RerunEffect::Once)
             .map(|(step, _)| step.path.as_str())
             .collect();
-        let (run, (last, unit)) = (self.log.run(), work[release]);
+        let run = self.log.run();
+        let (last, unit) = work[release];
         let refuse = |why: String| RunStop::new(StopKind::Unready, ReasonCode::ActionBlocked, why);
         if unit.end.is_none() && again.goes_on() && before().next().is_some() {
             return Err(refuse(format!("`{}` may still run", last.path))

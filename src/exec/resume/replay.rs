@@ -64,7 +64,8 @@ impl Run {
             self.progress.loops.insert(&step.path, lists.clone());
             let ids = ids_within(at, step);
             for items in lists {
-                let (index, meant) = (items.index, hosts_with(step, &hosts, &items));
+                let index = items.index;
+                let meant = hosts_with(step, &hosts, &items);
                 self.replay_batches(&at.of_item(items), state, step, &meant);
                 for id in &ids {
                     at.scope.end_item(id, index);

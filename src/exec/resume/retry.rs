@@ -47,7 +47,8 @@ impl Run {
         if !again.goes_on() && has_to_retry(state) {
             return at.same();
         }
-        let (work, mut redo) = (work_in(state, at, steps), RedoWork::clone(&at.redo));
+        let work = work_in(state, at, steps);
+        let mut redo = RedoWork::clone(&at.redo);
         let mut undone = Undone::of(state, &at.pass, &work, by_host);
         if again.retry_failed && on_failure == Some(OnFailure::Undo) {
             undone.add_idle_undo();

@@ -22,7 +22,8 @@ fn difference(ready: &[(&Placement, &dyn PreparedAction)]) -> Option<Reason<Stri
     let mut digests = ready.iter().filter_map(|(placement, ready)| Some((placement, ready.identical()?)));
     let (first, wanted) = digests.next()?;
     let (other, digest) = digests.find(|(_, digest)| *digest != wanted)?;
-    let (wanted, digest) = (wanted.short(), digest.short());
+    let wanted = wanted.short();
+    let digest = digest.short();
     let why = format!("the content must be identical on all hosts: {first} would get {wanted}, {other} {digest}");
     Some(Reason::new(ReasonCode::NotIdentical, why))
 }
@@ -31,7 +32,8 @@ fn difference(ready: &[(&Placement, &dyn PreparedAction)]) -> Option<Reason<Stri
 pub(crate) fn collision(ready: &[(&Placement, &dyn PreparedAction)]) -> Option<Reason<String>> {
     let mut writers = HashMap::new();
     ready.iter().find_map(|(placement, ready)| {
-        let (path, on) = (normal(&ready.writes()?), &placement.executor);
+        let path = normal(&ready.writes()?);
+let on = &placement.executor;
         let (first, other) = writers.insert((on, path.clone()), (&placement.subject, ready))?;
         let why = format!(
             "{first} and {} would write {path} on {on} at the same time; give each its own path with `{{{{host.name}}}}`, or \

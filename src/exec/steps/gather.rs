@@ -87,7 +87,8 @@ impl Run {
             shown.extend(readings.map(|(name, reading)| (placement.subject.as_str(), name.as_str(), reading)));
         }
         show::readings(&self.log, step, probes, &shown).await?;
-        let (mut failed, mut on) = (Vec::new(), Vec::new());
+        let mut failed = Vec::new();
+        let mut on = Vec::new();
         let mut lost = false;
         let mut kept: Option<&str> = None;
         for (placement, found) in placements.iter().zip(ended) {

@@ -54,7 +54,8 @@ impl InspectionArguments {
         let read = |host: Option<&str>, path: [&str; 2]| {
             HostValues::new(&at.scope, host, None).read(ScopeBase::Root, &path).map(|read| read.value).map_err(invalid)
         };
-        let (book, mut params) = (at.scope.book(), Map::new());
+        let book = at.scope.book();
+        let mut params = Map::new();
         for name in &inspect.names.params {
             let value = match (inspect.params.get(name), book.params.get(name)) {
                 (Some(data), _) => data.value(&HostValues::new(&at.scope, subject, None))?,
@@ -64,8 +65,8 @@ impl InspectionArguments {
             };
             params.insert(name.clone(), known(&value)?);
         }
-        let (names, mut hosts) =
-            (at.scope.resolve(&inspect.servers).map_err(|why| invalid(why.message))?, IndexMap::new());
+        let names = at.scope.resolve(&inspect.servers).map_err(|why| invalid(why.message))?;
+        let mut hosts = IndexMap::new();
         for host in names.iter().map(String::as_str).chain(subject) {
             let mut vars = Map::new();
             for (name, var) in book.vars.iter().filter(|(name, _)| inspect.names.vars.contains(name)) {
@@ -144,7 +145,8 @@ impl Run {
         step: &Step,
         given: InspectionArguments,
     ) -> Result<InspectionOutcome, RunStop> {
-        let (fleet, mut all) = (self.guards().surface(at, step), Vec::new());
+        let fleet = self.guards().surface(at, step);
+        let mut all = Vec::new();
         let others = self.left_out(at, &given.hosts).await;
         let is_check = inspect.way.is_some() && !self.driver.changes_hosts();
         let context = InspectionContext { others, is_check, ..given.context };
@@ -162,8 +164,8 @@ impl Run {
         let neighbour = neighbour.as_ref().map(|link| link.look());
         let mut hosts = Vec::new();
         for (address, name, asker, (vars, services)) in &all {
-            let (mut host, fleet) =
-                (InspectedHost::new(name, address, asker.as_ref().map(|asker| asker as &dyn Asker)), &fleet);
+            let mut host = InspectedHost::new(name, address, asker.as_ref().map(|asker| asker as &dyn Asker));
+            let fleet = &fleet;
             host.services.clone_from(services);
             hosts.push(async move {
                 // any other host tells its own addresses
@@ -186,7 +188,9 @@ impl Run {
         let InspectionOutput { outputs, needs, untested, .. } = found.map_err(|why| {
             RunStop::bad_expression(format!("`inspect` cannot use a param, a var or an earlier output: {why}"))
         })?;
-        let (mut evidence, mut failed, mut kind) = (Vec::new(), IndexMap::new(), StopKind::Unreachable);
+        let mut evidence = Vec::new();
+        let mut failed = IndexMap::new();
+        let mut kind = StopKind::Unreachable;
         let silent = all.iter().filter(|(.., asker, _)| asker.is_none()).map(|(_, name, ..)| name.clone()).collect();
         let lacks_password = all.iter().any(|(.., asker, _)| asker.as_ref().is_some_and(LinkAsker::lacks_password));
         for (_, name, asker, _) in all {

@@ -38,7 +38,8 @@ impl Run {
     /// Returns the picked hosts and an explanation of the choice.
     pub(crate) fn choose(&self, at: &WalkPosition, pick: &Pick) -> Result<(Vec<String>, String), RunStop> {
         self.candidates(at, pick).map_err(|why| {
-            let (from, mut unreachable) = (at.scope.resolve(&pick.from).unwrap_or_default(), self.hosts.unreachable());
+            let from = at.scope.resolve(&pick.from).unwrap_or_default();
+            let mut unreachable = self.hosts.unreachable();
             // only `where` and a ranking read values of hosts
             let reads = !pick.r#where.is_empty() || pick.ranking.is_some();
             unreachable.retain(|host| reads && pick.reachable != Some(true) && from.contains(host));

@@ -32,7 +32,8 @@ impl Run {
         attempt: &Attempt,
         ready: Box<dyn PreparedAction>,
     ) -> Result<(), Halt> {
-        let (placement, host) = (&attempt.placement, attempt.placement.subject.as_str());
+        let placement = &attempt.placement;
+        let host = attempt.placement.subject.as_str();
         let command = ready.command().ok_or_else(|| RunStop::bad_expression("only `run` can have a terminal"))?;
         let task = task(at, step, attempt, &command, &ready.in_full());
         // a person who has said that it is done must not get it a second time

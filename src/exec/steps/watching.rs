@@ -103,7 +103,9 @@ impl Run {
         let spec = plan::watch_spec(watch, &hosts, &at.scope).map_err(|error| failed(error.to_string()))?;
         let entries = watch.expect.iter().map(|entry| (name(entry), entry.no_return)).collect::<Vec<_>>();
         let (sender, lines) = mpsc::channel(QUEUE);
-        let (mut logs, mut log, mut tasks) = (HashMap::new(), HashMap::new(), JoinSet::new());
+        let mut logs = HashMap::new();
+        let mut log = HashMap::new();
+        let mut tasks = JoinSet::new();
         let matcher = LogMatcher::new(spec, hosts.iter().cloned(), self.moment());
         let mut marked = self.progress.marked_logs.lock().remove(&step.path).unwrap_or_default();
         for host in &hosts {
@@ -206,7 +208,8 @@ impl Run {
         };
         if let Ok(cursor) = &cursor {
             let cursor = self.redactor().redact_data(serde_json::to_value(cursor).unwrap_or_default());
-            let (step, pass) = (step.path.clone(), at.pass.clone());
+            let step = step.path.clone();
+            let pass = at.pass.clone();
             self.record([EventKind::LogNoted { step, pass, host: host.to_owned(), cursor }]).await?;
         }
         Ok(cursor)
@@ -409,7 +412,8 @@ impl Active {
             run.note(Some(step), note).await?;
         }
         let verdict = loop {
-            let (now, deadline) = (run.moment(), within.deadline());
+            let now = run.moment();
+            let deadline = within.deadline();
             let wake = match self.matcher.verdict(now) {
                 MatchProgress::Pending { until: Some(until) } => {
                     deadline.min(tokio::time::Instant::now() + until.since(now))

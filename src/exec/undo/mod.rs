@@ -48,7 +48,8 @@ pub(super) fn undoable_hosts(plan: &Plan, state: &RunState) -> IndexMap<String, 
     let changed = |key: &UnitKey| {
         state.unit(key).and_then(|unit| unit.end.as_ref()).is_some_and(|end| end.outcome == Outcome::Changed)
     };
-    let (mut hosts, mut left) = (IndexMap::new(), Vec::new());
+    let mut hosts = IndexMap::new();
+    let mut left = Vec::new();
     for back in unwind(state, &steps, None).iter().filter(|back| !matches!(back.step.undo, UndoStrategy::None)) {
         let is_auto = back.step.undo.has_auto();
         for (placement, keys) in &back.placements {
@@ -204,7 +205,8 @@ impl Undoer<'_> {
 
     /// Whether `refloat undo` would undo something, as far as that is known without trying.
     pub(super) async fn would_work(&self, at: &WalkPosition) -> bool {
-        let (state, steps) = (self.log.state(), self.plan.runbook.steps.iter().collect::<Vec<_>>());
+        let state = self.log.state();
+        let steps = self.plan.runbook.steps.iter().collect::<Vec<_>>();
         undoable_hosts(self.plan, &state).keys().any(|host| !self.bare.lock().contains(host))
             && self.no_return.lock().is_empty()
             && !self.seems_past_return(at, &state, &steps).await
@@ -257,7 +259,8 @@ impl Undoer<'_> {
             let why: Vec<String> = left.iter().skip(before).map(|(host, why)| format!("{host}: {why}")).collect();
             StepOutcome::Failed { reason: self.log.redactor().reason(ReasonCode::UndoFailed, why.join("; ")) }
         };
-        let (path, reads) = (step.path.clone(), RedactedJson::default());
+        let path = step.path.clone();
+        let reads = RedactedJson::default();
         let closed = EventKind::StepClosed { step: path, phase: UnitPhase::Undo, outcome, reads };
         self.log.write([closed]).await
     }
@@ -271,7 +274,9 @@ impl Undoer<'_> {
         placements: &[(Placement, Vec<UnitKey>)],
         left: &mut Left,
     ) -> Result<(), JournalError> {
-        let (step, mut ready, mut starts) = (back.step, Vec::new(), Vec::new());
+        let step = back.step;
+        let mut ready = Vec::new();
+        let mut starts = Vec::new();
         for (placement, keys) in placements {
             if self.is_undone(at, back, placement, at.entry, keys) {
                 continue;

@@ -122,8 +122,9 @@ impl Undoer<'_> {
                 GuardTruth::Unknown => drop(found.unknown.insert(host.clone(), seen(&judgements, GuardTruth::Unknown))),
                 GuardTruth::Holds => {
                     let what = seen(&judgements, GuardTruth::Holds);
-                    let (step, host, seen) =
-                        (step.path.clone(), host.clone(), self.log.redactor().redact(what.clone()));
+                    let step = step.path.clone();
+                    let host = host.clone();
+                    let seen = self.log.redactor().redact(what.clone());
                     found.gone.insert(host.clone(), what);
                     events.push(EventKind::NoReturn { step, host, seen });
                 }

@@ -148,7 +148,8 @@ fn behind_files<'a>(
         on.entry(&part.placement.executor).or_default().push(n);
     }
     let place = |(n, part): (usize, &Part<'a>)| {
-        let (here, service) = (&on[part.placement.executor.as_str()], part.service(state));
+        let here = &on[part.placement.executor.as_str()];
+        let service = part.service(state);
         // a stop with a later start is a restart, and its undo starts the service
         let is_started =
             || here.iter().take_while(|&&other| other < n).any(|&other| parts[other].service(state) == service);
@@ -304,7 +305,8 @@ steps:
 ";
 
     fn runbook() -> Runbook {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = sources.add("x.yaml", RUNBOOK);
         runbook::parse(source, &sources, &diags).expect("a runbook")
     }
@@ -398,7 +400,8 @@ steps:
     fn a_point_of_no_return_counts_for_the_group_in_which_it_is() {
         let mut history = history(&[("recover/start", UnitPhase::Apply, &[("a", Outcome::Changed)])]);
         let runbook = runbook();
-        let (group, other) = (runbook.step("recover").expect("there"), runbook.step("before").expect("there"));
+        let group = runbook.step("recover").expect("there");
+        let other = runbook.step("before").expect("there");
         assert!(past(history.state(), &[group]).is_empty());
         for (host, no_return) in [("a", true), ("b", false), ("a", true)] {
             history.push(EventKind::LogMatched {
@@ -421,7 +424,8 @@ steps:
         let guard = "no_return: { path: /x, that: not result.exists }";
         let text = RUNBOOK.replace("- id: recover\n", &format!("- id: recover\n    {guard}\n"));
         let text = text.replace("{ id: start, hosts: all,", &format!("{{ id: start, hosts: all, {guard},"));
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = sources.add("x.yaml", text);
         let runbook = runbook::parse(source, &sources, &diags).expect("a runbook");
         let failed = Outcome::Failed { reason: why() };

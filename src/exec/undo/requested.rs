@@ -66,7 +66,8 @@ pub fn can_be_undone(plan: &Plan, state: &RunState) -> bool {
 
 /// Undoes a run, newest step first. `setup.log` is the run's reopened journal; `before` is its end, if it has one.
 pub async fn undo_run(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoResult, JournalBreakdown> {
-    let (plan, log) = (Arc::clone(&setup.plan), setup.log.clone());
+    let plan = Arc::clone(&setup.plan);
+    let log = setup.log.clone();
     let state = log.state();
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
     let (mut run, at) = Run::new(setup, Box::new(LiveDriver));
@@ -88,7 +89,10 @@ pub async fn undo_run(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoRes
     }
     let cancel = run.cancel.clone();
     let work = async {
-        let (undoer, gates, preflight, locks) = (run.undoer(), run.gates(), run.preflight(), run.locks());
+        let undoer = run.undoer();
+        let gates = run.gates();
+        let preflight = run.preflight();
+        let locks = run.locks();
         let request = UndoRequest { run: &run, log: &log, undoer, gates, preflight, locks };
         let ended = Box::pin(request.execute(&at, &steps, &state, before.clone())).await?;
         run.lift_pauses(&at, false, &[]).await.map(|_| ended)
@@ -117,8 +121,10 @@ pub async fn undo_run(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoRes
 
 /// Deletes what the hosts keep for the undo of a run that has ended, and leaves the run as it is.
 pub async fn discard(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoResult, JournalBreakdown> {
-    let (plan, log) = (Arc::clone(&setup.plan), setup.log.clone());
-    let (state, broken) = (log.state(), |error| JournalBreakdown { error, changed: false });
+    let plan = Arc::clone(&setup.plan);
+    let log = setup.log.clone();
+    let state = log.state();
+    let broken = |error| JournalBreakdown { error, changed: false };
     let (mut run, at) = Run::new(setup, Box::new(LiveDriver));
     run.replay(&at, &state, &plan.runbook.steps);
     let hosts: IndexSet<&str> = state.standing().filter_map(|unit| unit.start.unit.on.as_deref()).collect();
@@ -226,7 +232,8 @@ impl UndoRequest<'_> {
         stop: RunStop,
         before: Option<RunEnd>,
     ) -> Result<(RunEnd, UndoResult), JournalError> {
-        let (why, next) = (stop.reason.text, stop.next);
+        let why = stop.reason.text;
+        let next = stop.next;
         if self.gates.operator.is_served() {
             let advice = next.iter().filter(|line| !needs_terminal(line)).cloned();
             let lines: Vec<String> = std::iter::once(format!("Nothing was undone: {why}")).chain(advice).collect();
@@ -283,7 +290,9 @@ impl UndoRequest<'_> {
 
     fn question(&self, at: &WalkPosition, state: &RunState, backs: &[UndoBatch<'_>], left: &Left) -> OperatorQuestion {
         let mut lines = vec!["This is undone, newest first:".to_owned()];
-        let (mut stays, mut needless, all) = (Vec::new(), Vec::new(), backs.iter().collect::<Vec<_>>());
+        let mut stays = Vec::new();
+        let mut needless = Vec::new();
+        let all = backs.iter().collect::<Vec<_>>();
         for back in backs {
             let at = &self.undoer.loops.place_of(at, back.step, back.item);
             let mut what: IndexMap<String, Vec<String>> = IndexMap::new();

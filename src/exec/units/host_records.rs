@@ -189,7 +189,8 @@ impl Units<'_> {
                 continue;
             };
             let Ok(login) = at.login(step, placement) else { continue };
-            let (path, run) = (&step.path, self.log.run());
+            let path = &step.path;
+            let run = self.log.run();
             let (seen, next) = match link.fence(&key, login.user.as_deref()).await {
                 Ok(FencedUnit::Running) => {
                     ("still runs", format!("when it has ended there: refloat resume {run} --retry-failed"))

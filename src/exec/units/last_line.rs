@@ -25,7 +25,8 @@ impl Units<'_> {
             && !step.sensitive
             && !activity.is_closed()
         {
-            let (_reader, mut known) = (self.hosts.readers.acquire().await, OutputTail::default());
+            let _reader = self.hosts.readers.acquire().await;
+            let mut known = OutputTail::default();
             loop {
                 tokio::time::sleep(EVERY).await;
                 // a host that refuses a second shell is not asked again
@@ -51,7 +52,8 @@ impl Units<'_> {
 pub(crate) fn live_output(log: &RunLog) -> Vec<LiveOutput> {
     let open = |state: &RunState| state.open_units().map(|unit| (unit.start.key, unit.start.unit.clone())).collect();
     let open: Vec<_> = log.with_state(open);
-    let (activity, mut all) = (log.activity().borrow(), Vec::new());
+    let activity = log.activity().borrow();
+    let mut all = Vec::new();
     for (key, unit) in open {
         let printed = ["stdout", "stderr"].into_iter().zip(activity.tails.get(&key).into_iter().flatten());
         let texts = printed.chain(activity.progress.get(&key).map(|line| ("progress", line)));

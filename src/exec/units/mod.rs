@@ -328,7 +328,8 @@ impl<'a> Units<'a> {
 
     /// Creates a writer that reports its progress to the live display.
     fn writer(&self, link: &'a dyn Link, permit: Permit, ready: &dyn PreparedAction) -> HostWriter<'a> {
-        let (log, key) = (self.log, *permit.key());
+        let log = self.log;
+        let key = *permit.key();
         HostWriter::new(link, permit).reading(self.hosts.source(ready, link)).telling(move |line| {
             log.activity().send_if_modified(|activity| match line {
                 Some(line) => {
@@ -353,7 +354,8 @@ impl<'a> Units<'a> {
         let boots = self.boots(action, attempts);
         let mut bodies = std::collections::HashSet::new();
         let starts = attempts.iter().zip(&ready).map(|(attempt, ready)| {
-            let (summary, body) = (self.log.redactor().redact(ready.summary()), Digest::of(ready.body()));
+            let summary = self.log.redactor().redact(ready.summary());
+            let body = Digest::of(ready.body());
             let command = bodies.insert(body).then(|| self.log.redactor().redact(ready.in_full().trim_end()));
             let command = command.filter(|command| *command != summary);
             let start = UnitStart { command, ..UnitStart::new(attempt.unit.clone(), body, summary) };
@@ -362,7 +364,8 @@ impl<'a> Units<'a> {
         let permits = self.permits(step, starts.collect()).await?;
         // hosts without a connection were left out before
         let links = attempts.iter().filter_map(|attempt| self.hosts.link(&attempt.placement.executor));
-        let (writers, since) = (permits.into_iter().zip(links).zip(boots), self.clock.elapsed());
+        let writers = permits.into_iter().zip(links).zip(boots);
+        let since = self.clock.elapsed();
         let all = attempts.iter().map(|attempt| &attempt.placement).zip(ready).zip(writers).zip(begun);
         let parts = all.map(|(((placement, ready), ((permit, link), boot)), begun)| {
             let writer = self.writer(&**link, permit, &*ready).of_boot(boot);

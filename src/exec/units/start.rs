@@ -177,7 +177,8 @@ impl Run {
 
     /// Suggests how to resolve a unit with an unknown outcome.
     pub(crate) fn ways_on(&self, step: &Step, placement: &Placement, effect: RerunEffect) -> Vec<String> {
-        let (path, run) = (&step.path, self.log.run());
+        let path = &step.path;
+        let run = self.log.run();
         if effect != RerunEffect::Once {
             return vec![format!("running it again is safe: refloat resume {run}")];
         }

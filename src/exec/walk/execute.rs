@@ -43,7 +43,8 @@ pub async fn execute(setup: RunSetup) -> Result<RunEnd, JournalBreakdown> {
         if is_dry { run.connect(&at, &hosts).await } else { run.connect_with_head_start(&at, &hosts).await };
     connected.map_err(|error| JournalBreakdown { error, changed: false })?;
     *run.progress.looked_at.lock() = Some(std::collections::HashSet::new());
-    let (cancel, lost) = (run.cancel.clone(), run.log.lost());
+    let cancel = run.cancel.clone();
+    let lost = run.log.lost();
     let ended = tokio::select! {
         // detach takes priority: it must not stop work on the hosts
         biased;
@@ -150,7 +151,8 @@ impl Run {
             value.map_or_else(|error| serde_json::Value::String(format!("unknown: {error}")), |value| value.to_json())
         };
         // as in a part, a per-host output is a map by host name, or the bare value for a single host
-        let (own, hosts) = (outputs_of_hosts(book), at.scope.static_targets().get(HOSTS));
+        let own = outputs_of_hosts(book);
+        let hosts = at.scope.static_targets().get(HOSTS);
         let outputs = book.outputs.iter().map(|(name, expression)| {
             let value = if own.contains(&name.as_str()) { hosts.map(Vec::as_slice) } else { None };
             let value = match value {
@@ -174,7 +176,8 @@ impl Run {
 
     /// Builds the closing event after a detach.
     pub(crate) fn detached(&self) -> RunEnd {
-        let (run, open) = (self.log.run(), self.log.with_state(|state| state.open_units().count()));
+        let run = self.log.run();
+        let open = self.log.with_state(|state| state.open_units().count());
         let verb = if self.log.with_state(RunState::is_in_duty) { RunTakeover::DUTY } else { RunTakeover::RESUME };
         let reason = match open {
             0 => "detached; nothing runs on the hosts".to_owned(),

@@ -398,7 +398,8 @@ impl FailureTally {
 
     /// Describes the failures: "2 hosts failed, tolerated 1: web-3: exit 1; web-5: exit 1".
     pub(crate) fn words(&self) -> String {
-        let (failed, allowed) = (self.failed.len(), self.allowed);
+        let failed = self.failed.len();
+        let allowed = self.allowed;
         let hosts = if failed == 1 { "host" } else { "hosts" };
         let mut why: Vec<&str> = self.failed.values().map(String::as_str).collect();
         why.dedup();

@@ -116,7 +116,8 @@ impl Run {
             self.log.with_state(|state| RoundEnds::of(state, step, &at.pass))
         };
         let mut looping = Looping { step, repeat, before, tally: FailureTally::new(step.flow.tolerate, hosts.len()) };
-        let (mut round, mut ended) = (CurrentItems::first_round(step, &meant), None);
+        let mut round = CurrentItems::first_round(step, &meant);
+        let mut ended = None;
         while !round.of.is_empty() {
             let at = &self.enter_round(at, step, &hosts, round.clone());
             ended = Some(self.round(at, &mut looping, &round).await?.after(ended));
@@ -203,7 +204,9 @@ impl Run {
         looping: &mut Looping<'_>,
         round: &CurrentItems,
     ) -> Result<CurrentItems, HaltedStep> {
-        let (step, repeat, index) = (looping.step, looping.repeat, round.index);
+        let step = looping.step;
+        let repeat = looping.repeat;
+        let index = round.index;
         let here = |halt: Halt| (step.path.clone(), halt);
         let recorded = |host: &String| looping.before.end(index, host);
         // a spent round only hit the limit, so judge its guards again
@@ -213,7 +216,9 @@ impl Run {
             let hosts = if step.hosts.is_some() { std::slice::from_ref(host) } else { &[] };
             self.guards().judge(at, &repeat.until, step, hosts).await
         }));
-        let (mut ends, mut told, mut not_yet) = (IndexMap::new(), Vec::new(), Vec::new());
+        let mut ends = IndexMap::new();
+        let mut told = Vec::new();
+        let mut not_yet = Vec::new();
         for (&host, judgements) in open.iter().zip(judged.await) {
             let judgements = judgements.map_err(|stop| here(stop.into()))?;
             let holds = judgements.iter().all(|judgement| judgement.verdict == GuardTruth::Holds);
@@ -228,7 +233,8 @@ impl Run {
         let with = |wanted: RoundEnd| ends.iter().filter(move |(_, end)| **end == wanted).map(|(host, _)| host.clone());
         let again = settled.into_iter().filter(|host| recorded(host) == Some(RoundEnd::Again)).cloned();
         let next = round.next_round(again.chain(with(RoundEnd::Again)));
-        let (spent, pauses): (Vec<String>, bool) = (with(RoundEnd::Spent).collect(), with(RoundEnd::Again).count() > 0);
+        let spent: Vec<String> = with(RoundEnd::Spent).collect();
+        let pauses: bool = with(RoundEnd::Again).count() > 0;
         self.record_round(looping, index, ends, (&told, &not_yet)).await.map_err(here)?;
         if let Some(why) = failures(&told, ReasonCode::RepeatUnmet, self.clock.now()) {
             let why = why.prefixed(format!("still not done after {}", count(index as usize + 1, "round")));
@@ -278,7 +284,8 @@ impl Run {
         if self.tolerates(at, step, &mut looping.tally, &stop).await.map_err(|halt| (step.path.clone(), halt))? {
             return self.undo_spent(at, step, |host| stop.hosts.contains(host)).await;
         }
-        let (hosts, failed) = (stop.hosts.clone(), Err((step.path.clone(), stop.into())));
+        let hosts = stop.hosts.clone();
+        let failed = Err((step.path.clone(), stop.into()));
         if is_group { self.undo_failed(at, step, &hosts, IndexMap::new(), failed).await } else { failed }
     }
 

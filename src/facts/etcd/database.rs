@@ -49,7 +49,8 @@ async fn inspect(bolt: &mut BoltTransaction<'_>, path: &str) -> Result<Database,
         found.applied = u64::from_be_bytes(index.try_into().map_err(|_| foreign("its index"))?);
     }
     if let Some(bucket) = bolt.bucket(b"members").await? {
-        let (mut cursor, mut size) = (bucket.backwards(), 0);
+        let mut cursor = bucket.backwards();
+        let mut size = 0;
         while let Some((id, json)) = bolt.previous(&mut cursor).await? {
             size += json.len();
             let id =

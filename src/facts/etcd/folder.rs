@@ -45,7 +45,8 @@ pub(super) async fn read(disk: &dyn FileReader, data: &str, wal: Option<&str>) -
     let db_size = snap_files.iter().find(|file| file.name == "db").map_or(0, |file| file.size);
     let db = database::read(disk, &format!("{snap_path}/db"), db_size).await;
     let wal_files = disk.list(&wal_path).await?.unwrap_or_default();
-    let (segments, log) = (wal::segments(&wal_files), Log::default());
+    let segments = wal::segments(&wal_files);
+    let log = Log::default();
     let mut folder = Folder {
         snap_path,
         snap_files,

@@ -125,7 +125,8 @@ fn fenced() -> EtcdLog {
 }
 
 fn describe(folder: &Folder) -> EtcdLog {
-    let (log, members) = (&folder.log, verdict::members(folder));
+    let log = &folder.log;
+    let members = verdict::members(folder);
     let (state, error, damage) = match verdict::state(folder, members.as_deref()) {
         Ok(state) => (state, None, None),
         Err(FormatFault::Unread(unread)) => (LogState::Unknown, Some(unread.0), None),

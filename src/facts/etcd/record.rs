@@ -125,7 +125,8 @@ fn is_zero(bytes: &[u8]) -> bool {
 /// The numbers in the first `N` fields of a message, and the bytes in the next; `None` if these have other types.
 /// Since 3.7, etcd leaves out fields that are not set.
 pub(super) fn parse<const N: usize>(message: &[u8]) -> Option<([u64; N], &[u8])> {
-    let (mut numbers, mut data) = ([0; N], &[][..]);
+    let mut numbers = [0; N];
+    let mut data = &[][..];
     for (key, field) in protobuf::fields(message)? {
         let place = usize::try_from(key).ok()?.checked_sub(1)?;
         match field {

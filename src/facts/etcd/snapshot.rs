@@ -40,12 +40,14 @@ pub(super) async fn read(
 }
 
 fn checked(mut bytes: &[u8]) -> Option<&[u8]> {
-    let (crc, length) = (record::tagged(&mut bytes, 0x08)?, record::tagged(&mut bytes, 0x12)?);
+    let crc = record::tagged(&mut bytes, 0x08)?;
+    let length = record::tagged(&mut bytes, 0x12)?;
     (length == bytes.len() as u64 && crc == u64::from(record::checksum(0, bytes))).then_some(bytes)
 }
 
 fn parse(snapshot: &[u8]) -> Option<Snapshot> {
-    let (mut store, mut at) = (&[][..], WalPosition::default());
+    let mut store = &[][..];
+    let mut at = WalPosition::default();
     for field in protobuf::fields(snapshot)? {
         match field {
             (1, Field::Bytes(bytes)) => store = bytes,

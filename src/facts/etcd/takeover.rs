@@ -23,8 +23,10 @@ pub struct WalTakeover {
 
 /// The records for a log that ends in the segment `file`.
 pub(super) fn of(log: &Log, file: &str) -> Option<WalTakeover> {
-    let ([id, _], mut crc) = (log.ids?, log.crc);
-    let (term, index) = (log.term.max(log.last().term), log.last().index.checked_add(1)?);
+    let [id, _] = log.ids?;
+    let mut crc = log.crc;
+    let term = log.term.max(log.last().term);
+    let index = log.last().index.checked_add(1)?;
     let promotion = message(&[0, ADD, id], format!(r#"{{"id":{id},"isPromote":true}}"#).as_bytes());
     let mut bytes = encode(ENTRY, &message(&[CHANGE, term, index], &promotion), &mut crc);
     bytes.extend(encode(STATE, &message(&[term, 0, index], &[]), &mut crc));

@@ -69,7 +69,8 @@ pub(super) fn whole_log(folder: &Folder) -> Result<(), FormatFault> {
     if had_log && !has_entries(folder) {
         return Err(FormatFault::Damaged(format!("its WAL is missing: {wal_path} has no entries")));
     }
-    let (last, known) = (log.last().index, db.filter(|db| !db.busy).map_or(0, |db| db.applied).max(log.commit));
+    let last = log.last().index;
+    let known = db.filter(|db| !db.busy).map_or(0, |db| db.applied).max(log.commit);
     if has_entries(folder) && known > last {
         let how = format!("{wal_path} ends at {last}, but {known} was committed");
         return Err(FormatFault::Damaged(format!("its WAL has lost entries: {how}")));
@@ -106,7 +107,8 @@ fn is_unbroken(folder: &Folder) -> bool {
 
 /// The latest configuration; `None` if no file has the members that the log builds on.
 pub(super) fn members(folder: &Folder) -> Option<Vec<WalMember>> {
-    let (log, none) = (&folder.log, Members::new());
+    let log = &folder.log;
+    let none = Members::new();
     let db = folder.db.as_ref().ok();
     let in_file = if log.leaps() { None } else { folder.snapshot.as_ref() };
     let in_db = db.filter(|db| !db.members.is_empty() && db.applied >= log.snapshot.index);

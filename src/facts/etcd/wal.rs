@@ -53,7 +53,8 @@ pub(super) async fn scan(
     log: &mut Log,
 ) -> Result<(), FormatFault> {
     for (place, segment) in segments.iter().enumerate() {
-        let (path, next) = (format!("{folder}/{}", segment.name), segments.get(place + 1));
+        let path = format!("{folder}/{}", segment.name);
+        let next = segments.get(place + 1);
         let skip_to = next.map(|next| next.index).filter(|index| *index <= applied && segment.size >= LARGE);
         scan_segment(disk, &path, segment.size, next.is_none(), skip_to, applied, log).await?;
         if log.end == 0 || log.ids.is_none() {
@@ -75,7 +76,8 @@ async fn scan_segment(
     applied: u64,
     log: &mut Log,
 ) -> Result<(), FormatFault> {
-    let (mut range, mut needed) = (FIRST_RANGE, 0);
+    let mut range = FIRST_RANGE;
+    let mut needed = 0;
     log.end = 0;
     // The listed size ends the chase of a member that writes.
     while log.end < size {

@@ -47,7 +47,8 @@ fn ended(look: &Look, log: &Log, end: &End) -> LastExit {
     let id = look.field("InvocationID");
     let is_other = log.invocation.as_ref().is_some_and(|invocation| !id.is_empty() && invocation != id);
     let records = if is_other { &[] } else { &log.records[..] };
-    let (start, silence) = (ending::last_start(records), silence(log, end.at));
+    let start = ending::last_start(records);
+    let silence = silence(log, end.at);
     let verdict = ending::judge(records, silence);
     let fact = match &end.cause {
         Cause::Harmless => told(Some(false), start, None),

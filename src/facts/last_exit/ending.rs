@@ -81,7 +81,8 @@ fn ends_itself(records: &[Record]) -> bool {
 /// Whether a raw error is followed only by the records that the program had held back while it started.
 fn has_flushed(records: &[Record], at_once: bool) -> bool {
     let Some(at) = records.iter().rposition(|record| !record.is_levelled()) else { return false };
-    let (error, held) = (&records[at], &records[at + 1..]);
+    let error = &records[at];
+    let held = &records[at + 1..];
     let ends_badly = held.last().is_some_and(Record::complains);
     match error.form {
         Form::Raw => error.complains() && (span(held) <= BURST || at_once && span(held) <= SETTLED),
@@ -107,7 +108,8 @@ fn last_moment(records: &[Record]) -> &[Record] {
 /// The records after the last sign of an earlier start.
 pub(super) fn last_start(records: &[Record]) -> &[Record] {
     let begins = |at: usize| {
-        let (before, record) = (&records[at - 1], &records[at]);
+        let before = &records[at - 1];
+        let record = &records[at];
         if is_pg_ctl(record) || is_pg_ctl(before) {
             return is_pg_ctl(before);
         }

@@ -44,7 +44,8 @@ pub(super) fn of(look: &Look) -> Vec<ErrorGroup> {
     }
     let seconds_since = |time: Millis| u64::try_from((look.now - time) / 1000).unwrap_or(0);
     let group = |records: &Vec<(Millis, &Record)>| {
-        let ((last, latest), (first, _)) = (records.first()?, records.last()?);
+        let (last, latest) = records.first()?;
+        let (first, _) = records.last()?;
         // each start has some warnings
         (recent::is_recent(look, latest) && (records.len() > 1 || is_error(latest))).then(|| ErrorGroup {
             text: quote(&latest.message),

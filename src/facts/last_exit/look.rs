@@ -40,7 +40,8 @@ impl Look {
         let mut look = Self { fields, now: 0, boot: 0, log: Ok(Log::default()) };
         let clock =
             |key| time::seconds(look.field(key)).ok_or_else(|| ReadFailure("the host did not tell its time".into()));
-        let (now, uptime) = (clock("now")?, clock("uptime")?);
+        let now = clock("now")?;
+        let uptime = clock("uptime")?;
         (look.now, look.boot) = (now, now - uptime);
         let zone = time::offset(look.field("zone"));
         look.log = match (look.field("unread"), look.field("log").strip_prefix("journal:")) {
@@ -97,7 +98,8 @@ impl Look {
 /// Reads the output of `journalctl -o json`, mixed with its complaints.
 fn journal(body: &str, zone: Millis) -> Result<Log, ReadFailure> {
     let mut starts: Vec<(Option<String>, String)> = Vec::new();
-    let (mut written, mut times) = (None, Vec::new());
+    let mut written = None;
+    let mut times = Vec::new();
     for entry in body.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
         let field = |name: &str| entry.get(name).and_then(Value::as_str);
         // systemd's own remarks about the unit

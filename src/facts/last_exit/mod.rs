@@ -33,7 +33,8 @@ pub async fn read(host: &dyn FactHost, service: &str, log: Option<&str>) -> Last
 
 /// Looks until the answer is clear: only time tells a new process that works from one in a crash loop.
 async fn watch(host: &dyn FactHost, service: &str, log: &str) -> Result<LastExit, ReadFailure> {
-    let (mut restarts, mut before) = (0, None);
+    let mut restarts = 0;
+    let mut before = None;
     for round in 0..LOOKS {
         let mut look = Look::parse(&host.run(COLLECT, &[service, log, if round == 0 { "0" } else { "1" }]).await?)?;
         let pod = if service.starts_with("pod:") { host.pod(true).await.transpose()? } else { None };

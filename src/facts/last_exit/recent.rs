@@ -70,7 +70,8 @@ pub(super) fn leaderless(look: &Look) -> Option<Leaderless> {
     let rounds = of_last_start(look)
         .take_while(|record| !says(record, &LED))
         .filter(|record| says(record, &STANDS) || says(record, &UNPUBLISHED));
-    let (mut began, mut found) = (look.now, None::<Leaderless>);
+    let mut began = look.now;
+    let mut found = None::<Leaderless>;
     for record in rounds {
         let Some(time) = record.time.filter(|time| began - time <= ROUND) else { break };
         began = time;

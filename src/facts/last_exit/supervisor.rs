@@ -77,7 +77,9 @@ fn runit(bytes: &str, look: &Look) -> Option<State> {
 }
 
 fn container(look: &Look) -> State {
-    let (start, at, code) = (look.time("StartedAt"), look.time("FinishedAt"), look.field("ExitCode").parse().ok());
+    let start = look.time("StartedAt");
+    let at = look.time("FinishedAt");
+    let code = look.field("ExitCode").parse().ok();
     let cause = match (look.field("Running"), code) {
         ("true", _) if look.field("NRestarts") == "0" => return State::Up,
         ("true", _) => return State::Started(start.unwrap_or(look.now)),
@@ -96,7 +98,8 @@ fn systemd(look: &Look) -> Result<State, ReadFailure> {
         micros.filter(|micros| *micros > 0)
     };
     let wall = |micros: i64| look.boot + micros / 1000;
-    let (start, exit) = (moment("ExecMainStart"), moment("ExecMainExit"));
+    let start = moment("ExecMainStart");
+    let exit = moment("ExecMainExit");
     let waits = look.field("SubState").contains("auto-restart");
     match look.field("ActiveState") {
         "" => return Err(ReadFailure("systemctl did not tell its state".into())),

@@ -188,7 +188,8 @@ fn the_script_finds_a_log_that_was_set_aside() {
         }
     }
     let folder = tempfile::tempdir().unwrap();
-    let (host, logs) = (In(folder.path().display().to_string()), folder.path().join("some-server/log"));
+    let host = In(folder.path().display().to_string());
+    let logs = folder.path().join("some-server/log");
     assert_eq!(finish(read(&host, "some-server", None)).failed, Some(false));
     std::fs::create_dir_all(&logs).unwrap();
     assert_eq!(finish(read(&host, "some-server", None)).failed, None);

@@ -18,7 +18,8 @@ pub(super) fn stamp(text: &str, zone: Millis) -> Option<(Millis, &str)> {
     let number = |at: usize| found[at].parse::<i64>().ok();
     // years begin in March, so that a leap day is their last
     let months = number(1)? * 12 + number(2)? - 3;
-    let (year, month) = (months / 12, months % 12);
+    let year = months / 12;
+    let month = months % 12;
     let days = year * 365 + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + number(3)? - 719_469;
     let local = ((days * 24 + number(4)?) * 60 + number(5)?) * 60_000 + seconds(&found[6])?;
     Some((local - found.get(7).map_or(zone, |named| offset(named.as_str())), &text[found[0].len()..]))

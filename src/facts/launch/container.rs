@@ -42,7 +42,8 @@ fn text(value: &Value) -> String {
 
 /// The containers and static pods of a host, and the reason if some may be missing.
 pub(super) fn on_host(answers: &Answers) -> (Vec<Container>, Option<ReadFailure>) {
-    let (mut all, mut error) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut error = None;
     let Some(answer) = answers.ask("containers", "", "") else { return (all, error) };
     for (part, said) in &answer.0 {
         let parsed = match part.as_str() {
@@ -62,8 +63,8 @@ pub(super) fn on_host(answers: &Answers) -> (Vec<Container>, Option<ReadFailure>
 /// Reads the output of `inspect`.
 fn inspected(engine: &'static str, said: &str) -> Option<Vec<Container>> {
     let one = |variable: &Value| {
-        let (config, pair) =
-            (&variable["Config"], |word: &Value| word.as_str()?.split_once('=').map(|(a, b)| (a.into(), b.into())));
+        let config = &variable["Config"];
+        let pair = |word: &Value| word.as_str()?.split_once('=').map(|(a, b)| (a.into(), b.into()));
         let layers = text(&variable["GraphDriver"]["Data"]["LowerDir"]);
         let signal = config["StopSignal"].as_str().map(|name| name.trim_start_matches("SIG").to_owned());
         Container {

@@ -49,7 +49,8 @@ fn by_commands(answers: &Answers, subject: &LaunchSubject, name: &str, commands:
     let source = format!("`runs` of the service {name} in the inventory");
     let mut start = Start::new(answers, subject, &source);
     start.read(&source, &commands.runs);
-    let (supervisor, service) = (Some(COMMANDS.into()), Some(name.into()));
+    let supervisor = Some(COMMANDS.into());
+    let service = Some(name.into());
     Some(Launch { found: Some(true), running: Some(false), supervisor, service, ..start.server? })
 }
 

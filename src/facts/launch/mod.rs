@@ -22,7 +22,8 @@ use super::{FactHost, ReadFailure};
 
 /// Finds the servers on a host, best match first. The list is never empty: without a match, `found` is false.
 pub async fn find(host: &dyn FactHost, subject: &LaunchSubject) -> Vec<Launch> {
-    let (pod, services) = (host.pod(false).await, host.services());
+    let pod = host.pod(false).await;
+    let services = host.services();
     let found = ask::settle(host, |answers| {
         let mut found = choose::servers(answers, subject);
         match &pod {

@@ -72,7 +72,8 @@ impl<'a> Table<'a> {
 
     /// The server that a process is, and whether it is a script. `None` also if it has ended.
     fn server(&self, pid: u32, answer: &'a Answer, named: Option<Service<'a>>) -> Option<(Launch, bool)> {
-        let (process, words) = (&self.all[&pid], words(answer));
+        let process = &self.all[&pid];
+        let words = words(answer);
         // a title, such as `postgres: checkpointer`, marks a worker
         let first = words.first().filter(|first| !first.contains(": ") && !first.ends_with(':'))?;
         let is_script = is_shell(first);

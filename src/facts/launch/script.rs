@@ -123,7 +123,8 @@ impl<'a> Start<'a> {
     }
 
     fn block(&mut self, block: &Block, reached: Truth) -> Truth {
-        let (outer, mut status) = (self.sure, Some(true));
+        let outer = self.sure;
+        let mut status = Some(true);
         self.depth += 1;
         for (joint, node) in block {
             if self.depth > MAX_DEPTH || !self.scope.spend(100) {
@@ -384,7 +385,8 @@ impl<'a> Start<'a> {
         if let Some(text) =
             text.filter(|text| text.lines().next().is_some_and(|line| line.split([' ', '\r']).any(is_shell)))
         {
-            let (path, had) = (path.unwrap_or(&name), self.server.clone());
+            let path = path.unwrap_or(&name);
+            let had = self.server.clone();
             self.script(path, text, [&[path.to_owned()], args].concat());
             if self.server != had {
                 return;
@@ -392,7 +394,8 @@ impl<'a> Start<'a> {
         }
         let names = [&name, file.line("real").unwrap_or_default()];
         if let Some(args) = names.iter().find_map(|name| self.subject.arguments(name, args)) {
-            let (args, env) = (args.to_vec(), self.scope.environment());
+            let args = args.to_vec();
+            let env = self.scope.environment();
             self.found(Launch { args, env, program: path.map(Into::into), ..self.state.clone() });
         } else if names.iter().any(|name| self.subject.is_program(name)) {
             self.signs.other_use |=

@@ -117,7 +117,8 @@ impl<'a> Parser<'a> {
     /// Commands up to one of these tokens, and that token.
     fn block(&mut self, ends: &[&str]) -> Option<(Block, &'a str)> {
         self.depth = Some(self.depth + 1).filter(|depth| *depth < MAX_DEPTH)?;
-        let (mut block, mut joint) = (Block::new(), Joint::Then);
+        let mut block = Block::new();
+        let mut joint = Joint::Then;
         loop {
             match self.peek()? {
                 token if ends.contains(&token) => break,
@@ -158,7 +159,8 @@ impl<'a> Parser<'a> {
     }
 
     fn branches(&mut self) -> Option<Node> {
-        let (mut branches, mut word) = (Vec::new(), "if");
+        let mut branches = Vec::new();
+        let mut word = "if";
         while word != "fi" {
             let condition = if word == "else" { Block::new() } else { self.block(&["then"])?.0 };
             let (body, end) = self.block(&["elif", "else", "fi"])?;
@@ -169,7 +171,8 @@ impl<'a> Parser<'a> {
     }
 
     fn cases(&mut self) -> Option<Node> {
-        let (word, mut cases) = (self.next()?.to_owned(), Vec::new());
+        let word = self.next()?.to_owned();
+        let mut cases = Vec::new();
         self.skip(&["\n", "in"])?;
         loop {
             let mut patterns = Vec::new();
@@ -191,7 +194,8 @@ impl<'a> Parser<'a> {
     }
 
     fn simple(&mut self) -> Option<Node> {
-        let (mut words, mut outputs) = (Vec::<String>::new(), Vec::new());
+        let mut words = Vec::<String>::new();
+        let mut outputs = Vec::new();
         loop {
             let token = self.peek()?;
             let is_function = words.len() == 2 && words[0] == "function";

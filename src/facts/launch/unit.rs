@@ -108,7 +108,10 @@ fn aligned(written: &str, shown: &str) -> Option<Vec<String>> {
 
 /// Splits words as systemd does, with quotes and the escapes of C.
 pub(super) fn split(text: &str) -> Vec<String> {
-    let (mut words, mut word, mut quote, mut chars) = (Vec::new(), None::<String>, None, text.chars());
+    let mut words = Vec::new();
+    let mut word = None::<String>;
+    let mut quote = None;
+    let mut chars = text.chars();
     while let Some(c) = chars.next() {
         if quote.is_none() && c.is_ascii_whitespace() {
             words.extend(word.take());
@@ -146,7 +149,8 @@ pub(super) fn filled(words: &[String], env: &IndexMap<String, String>) -> Option
             all.extend(split(value(name)?));
             continue;
         }
-        let (mut text, mut rest) = (String::new(), word.as_str());
+        let mut text = String::new();
+        let mut rest = word.as_str();
         while let Some((before, after)) = rest.split_once('$') {
             let variable =
                 after.strip_prefix('{').and_then(|rest| rest.split_once('}')).filter(|(name, _)| is_name(name));
@@ -162,7 +166,8 @@ pub(super) fn filled(words: &[String], env: &IndexMap<String, String>) -> Option
 /// The variables of an `EnvironmentFile`, which is no shell script: nothing is filled in, and spaces need no quotes.
 pub(super) fn variables(text: &str) -> Vec<(String, String)> {
     let text = text.replace("\r\n", "\n");
-    let (mut all, mut rest) = (Vec::new(), text.as_str());
+    let mut all = Vec::new();
+    let mut rest = text.as_str();
     while !rest.is_empty() {
         let (line, after) = rest.split_once('\n').unwrap_or((rest, ""));
         let Some((name, _)) = line.split_once('=').filter(|(name, _)| is_name(name.trim())) else {
@@ -170,7 +175,10 @@ pub(super) fn variables(text: &str) -> Vec<(String, String)> {
             continue;
         };
         let mut chars = rest[name.len() + 1..].chars();
-        let (mut value, mut quote, mut is_bare, mut kept) = (String::new(), None, false, 0);
+        let mut value = String::new();
+        let mut quote = None;
+        let mut is_bare = false;
+        let mut kept = 0;
         while let Some(c) = chars.next() {
             match (c, quote) {
                 ('\n', None) => break,

@@ -32,14 +32,19 @@ fn header(page: u64, kind: u64, count: usize) -> Vec<u8> {
 }
 
 fn meta(page: u64) -> Vec<u8> {
-    let (version, root, freelist, pages, transaction) = (2, 3, 2, 4, page);
+    let version = 2;
+    let root = 3;
+    let freelist = 2;
+    let pages = 4;
+    let transaction = page;
     let fields = [numbers(4, &[MAGIC, version, PAGE_BYTES, 0]), numbers(8, &[root, 0, freelist, pages, transaction])];
     [header(page, META_PAGE, 0), fields.concat(), numbers(8, &[fnv(&fields.concat())])].concat()
 }
 
 /// The keys must be in order.
 fn leaf(page: u64, are_buckets: bool, pairs: &[(&str, Vec<u8>)]) -> Vec<u8> {
-    let (mut head, mut data) = (header(page, LEAF, pairs.len()), Vec::new());
+    let mut head = header(page, LEAF, pairs.len());
+    let mut data = Vec::new();
     for (place, (key, value)) in pairs.iter().enumerate() {
         let offset = 16 * (pairs.len() - place) + data.len();
         head.extend(numbers(4, &[are_buckets.into(), offset as u64, key.len() as u64, value.len() as u64]));

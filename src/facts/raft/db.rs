@@ -86,7 +86,8 @@ fn decode(indexes: &[u8], config: &[u8]) -> Option<Applied> {
     if indexes.len() + config.len() > MAX_RECORD {
         return None;
     }
-    let (indexes, config) = (fields(indexes)?, fields(config)?);
+    let indexes = fields(indexes)?;
+    let config = fields(config)?;
     let servers = all_bytes(&config, 2).map(|server| {
         let server = fields(server)?;
         let text = |key| String::from_utf8(all_bytes(&server, key).last()?.to_vec()).ok();

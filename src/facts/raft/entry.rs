@@ -66,7 +66,9 @@ impl Entry {
 
     /// Decodes the first binary codec of raft-wal.
     pub fn from_binary(mut bytes: &[u8]) -> Option<Self> {
-        let (index, term, kind) = (varint(&mut bytes)?, varint(&mut bytes)?, varint(&mut bytes)?);
+        let index = varint(&mut bytes)?;
+        let term = varint(&mut bytes)?;
+        let kind = varint(&mut bytes)?;
         let length = usize::try_from(varint(&mut bytes)?).ok()?;
         Self::new(index, term, kind, bytes.get(..length)?)
     }

@@ -118,7 +118,8 @@ impl<'a> Reading<'a> {
     }
 
     async fn entries(&mut self, folder: &str, files: &[FolderEntry], walk: &mut Walk) -> Result<(), FormatFault> {
-        let (disk, path) = (self.disk, format!("{folder}/{}", self.store.unwrap_or(DB)));
+        let disk = self.disk;
+        let path = format!("{folder}/{}", self.store.unwrap_or(DB));
         if self.store == Some(WAL) {
             let files = disk.list(&path).await?.unwrap_or_default();
             match self.open(&format!("{path}/{}", wal::META), size(&files, wal::META)).await? {

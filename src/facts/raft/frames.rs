@@ -45,7 +45,8 @@ impl Frames {
     pub fn scan(&mut self, bytes: &[u8]) -> bool {
         self.at = self.at.max(HEADER);
         while let Some(header) = bytes.get(self.at..self.at + WORD) {
-            let (data, length) = (self.at + WORD, usize::try_from(little(header, 4, 4)).unwrap_or(usize::MAX));
+            let data = self.at + WORD;
+            let length = usize::try_from(little(header, 4, 4)).unwrap_or(usize::MAX);
             match header[0] {
                 COMMIT => {
                     let (start, before) = self.batch;
@@ -93,7 +94,8 @@ impl Frames {
 /// The size of the frame of an entry with which these bytes begin, and the position of that entry.
 pub(super) fn entry_at(bytes: &[u8]) -> Option<(usize, WalPosition)> {
     let (length, mut rest) = bytes.strip_prefix(&[ENTRY, 0, 0, 0])?.split_first_chunk()?;
-    let (length, before) = (usize::try_from(u32::from_le_bytes(*length)).ok()?, rest.len());
+    let length = usize::try_from(u32::from_le_bytes(*length)).ok()?;
+    let before = rest.len();
     let (index, term, _, command) = (varint(&mut rest)?, varint(&mut rest)?, varint(&mut rest)?, varint(&mut rest)?);
     let trailer = (length.checked_sub(before - rest.len())? as u64).checked_sub(command)?;
     let is_entry = index > 0 && term > 0 && length <= MAX_ENTRY && (1..=MAX_TRAILER).contains(&trailer);

@@ -62,7 +62,8 @@ impl From<Applied> for SnapshotBase {
 impl RaftLog {
     /// Joins the snapshots with the entries above them. `fault` is what ended the walk.
     pub(super) fn judge(base: &Base, walk: &Walk, fault: Option<FormatFault>) -> Self {
-        let (newest, logged) = (base.newest.as_ref(), walk.last());
+        let newest = base.newest.as_ref();
+        let logged = walk.last();
         let is_covered = logged.is_some_and(|(_, index)| index >= base.index);
         let damage = match fault {
             Some(FormatFault::Unread(error)) => return Self::unknown(error.0),

@@ -45,7 +45,8 @@ impl<'a> LongSegment<'a> {
         mut term: u64,
         count: &mut usize,
     ) -> Result<Option<BTreeMap<u64, Entry>>, ReadFailure> {
-        let (lowest, highest) = (*range.start(), *range.end());
+        let lowest = *range.start();
+        let highest = *range.end();
         let first = match self.file.first(HEADER as u64..self.size).await? {
             Some(first) if first.header.index < lowest => self.last(|entry| entry.index <= lowest).await?,
             first => first,

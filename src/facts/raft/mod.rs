@@ -37,7 +37,9 @@ pub async fn read_applied(disk: &dyn FileReader, folder: &str, state_file: &str)
 /// Reads the log in `folder`. `state_file` is a Bolt database that takes the place of snapshots, as `vault.db` does.
 pub async fn read(disk: &dyn FileReader, folder: &str, state_file: Option<&str>, extent: LogExtent) -> RaftLog {
     let folder = folder.strip_suffix('/').filter(|rest| !rest.is_empty()).unwrap_or(folder);
-    let (mut before, mut applied, mut left) = (None, 0, READINGS);
+    let mut before = None;
+    let mut applied = 0;
+    let mut left = READINGS;
     loop {
         let mut reading = Reading::new(disk);
         let log =

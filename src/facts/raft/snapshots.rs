@@ -126,7 +126,8 @@ pub(super) async fn base(
 async fn snapshot(disk: &dyn FileReader, folder: &str) -> Result<(Option<Applied>, Option<String>), ReadFailure> {
     let files = disk.list(folder).await?.unwrap_or_default();
     let size = |name| files.iter().find(|file| file.name == name).map(|file| file.size);
-    let (meta_path, state) = (format!("{folder}/meta.json"), format!("{folder}/state.bin"));
+    let meta_path = format!("{folder}/meta.json");
+    let state = format!("{folder}/state.bin");
     if size("meta.json").is_none() {
         return Ok((None, Some(format!("{meta_path} is missing"))));
     }

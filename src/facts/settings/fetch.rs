@@ -35,7 +35,9 @@ fn decode(said: &str, optional: bool) -> Fetched {
         fetched.problems.push("the host's answer about its files is incomplete".into());
     }
     for record in records {
-        let (kind, path, body) = (record[0], record[1], record[2]);
+        let kind = record[0];
+        let path = record[1];
+        let body = record[2];
         match kind {
             "hostname" => fetched.hostname = Some(body.to_owned()).filter(|name| !name.is_empty()),
             "ip" => fetched.addresses = addresses::from_ip(body),

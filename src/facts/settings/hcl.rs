@@ -187,7 +187,9 @@ fn number(word: &str) -> Option<String> {
 
 /// The bytes of the string with which `text` begins, with its quotes. In HCL, `${ }` may hold quotes and line breaks.
 fn quoted_length(text: &str, json: bool) -> Option<usize> {
-    let (bytes, mut at, mut braces) = (text.as_bytes(), 1, 0_usize);
+    let bytes = text.as_bytes();
+    let mut at = 1;
+    let mut braces = 0_usize;
     loop {
         match bytes.get(at)? {
             b'"' if braces == 0 => return Some(at + 1),
@@ -203,7 +205,9 @@ fn quoted_length(text: &str, json: bool) -> Option<usize> {
 
 /// Replaces Go's escapes, except in `${ }`.
 fn unescape(text: &str) -> Option<String> {
-    let (mut bytes, mut rest, mut braces) = (Vec::new(), text.as_bytes(), 0_usize);
+    let mut bytes = Vec::new();
+    let mut rest = text.as_bytes();
+    let mut braces = 0_usize;
     while let [first, after @ ..] = rest {
         rest = after;
         match first {

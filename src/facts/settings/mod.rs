@@ -73,7 +73,8 @@ async fn choose(host: &dyn FactHost, launches: &[Launch], query: &SettingsQuery)
         let none = Launch { error: Some("no server was looked for".into()), ..Launch::default() };
         return read_one(host, &none, query).await;
     };
-    let (mut place, (mut settings, mut problems)) = (0, read_one(host, first, query).await);
+    let mut place = 0;
+    let (mut settings, mut problems) = read_one(host, first, query).await;
     let is_on = |settings: &FoundSettings, name: &str| settings.values.get(name) == Some(&Value::Bool(true));
     if let Some(name) = query.prefer.as_deref().filter(|name| !is_on(&settings, name)) {
         for (index, launch) in launches.iter().enumerate().skip(1) {
@@ -102,7 +103,8 @@ async fn read_one(host: &dyn FactHost, launch: &Launch, query: &SettingsQuery) -
     let places: Vec<String> = places.iter().filter_map(|place| launch.stopped_path(place).ok()).collect();
     let mut fetched = fetch::fetch(host, launch.root.as_deref(), &places, defaults).await;
     problems.append(&mut fetched.problems);
-    let (mut files, mut malformed) = (Vec::new(), None);
+    let mut files = Vec::new();
+    let mut malformed = None;
     for (path, bytes) in fetched.files {
         match format::parse(&path, &bytes) {
             Ok(tree) => {
@@ -134,7 +136,8 @@ async fn move_to_host(
     let slots = values::paths_in(&mut settings.values, query);
     // those of a stopped server were fetched by the host's paths
     let take = |all: &mut Vec<String>| if settings.launch.root.is_some() { std::mem::take(all) } else { Vec::new() };
-    let (files, folders) = (take(&mut settings.files), take(&mut settings.folders));
+    let files = take(&mut settings.files);
+    let folders = take(&mut settings.folders);
     let mut paths = [files.as_slice(), &folders].concat();
     let mut set = Vec::new();
     for slot in slots {

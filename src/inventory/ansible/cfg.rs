@@ -13,11 +13,14 @@ pub(super) struct Cfg(HashMap<(String, String), Sp<String>>);
 impl Cfg {
     /// A line that Ansible would refuse is a warning, since most of the file means nothing to refloat.
     pub(super) fn parse(source: SourceId, text: &str, diags: &Diagnostics) -> Self {
-        let (mut values, mut section, mut end) = (HashMap::<_, Sp<String>>::new(), None, 0);
+        let mut values = HashMap::<_, Sp<String>>::new();
+        let mut section = None;
+        let mut end = 0;
         // the last key, and its indent: a deeper line continues its value
         let mut open = None;
         for whole in text.split_inclusive('\n') {
-            let (indent, line) = (whole.len() - whole.trim_start().len(), without_comment(whole));
+            let indent = whole.len() - whole.trim_start().len();
+            let line = without_comment(whole);
             let span = Span::new(source, end + indent..end + indent + line.len());
             end += whole.len();
             if line.is_empty() {

@@ -212,7 +212,8 @@ impl Reader<'_> {
             self.put("become_password", std::iter::once("literal".to_owned()).chain(text), place(var));
         }
         if found.map_or_else(|| self.vars.encrypted_files().next().is_some(), |var| var.vault != InVault::No) {
-            let (vars, names) = (self.vars.clone(), names.iter().map(|name| format!("ansible_{name}")));
+            let vars = self.vars.clone();
+            let names = names.iter().map(|name| format!("ansible_{name}"));
             let names: Vec<String> = names.collect();
             self.found.password = Some(PasswordDecryptor(Arc::new(move || {
                 for name in &names {

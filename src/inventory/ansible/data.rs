@@ -102,7 +102,9 @@ impl AnsibleData {
 
     /// The hosts of a group in Ansible's order: its own, then those of its children, level by level.
     pub(super) fn hosts_of(&self, group: &str) -> IndexSet<&str> {
-        let (mut groups, mut hosts, mut next) = (IndexSet::from([group]), IndexSet::new(), 0);
+        let mut groups = IndexSet::from([group]);
+        let mut hosts = IndexSet::new();
+        let mut next = 0;
         while let Some(group) = groups.get_index(next).and_then(|name| self.groups.get(*name)) {
             hosts.extend(group.hosts.iter().map(String::as_str));
             groups.extend(group.children.keys().map(String::as_str));

@@ -125,10 +125,13 @@ fn host(line: Sp<&str>) -> Result<HostLine, Diagnostic> {
 
 /// Splits a line as Python's `shlex` does: unlike in a shell, `#` starts a comment within a word too.
 fn words(line: Sp<&str>) -> Option<Vec<Sp<String>>> {
-    let (mut words, mut rest) = (Vec::new(), line.value);
+    let mut words = Vec::new();
+    let mut rest = line.value;
     let position = |rest: &str| line.span.end as usize - rest.len();
     while !is_blank(rest) {
-        let (mut chars, mut word, mut quote) = (rest.chars(), String::new(), None);
+        let mut chars = rest.chars();
+        let mut word = String::new();
+        let mut quote = None;
         while quote.is_some() || !matches!(chars.clone().next(), None | Some(' ' | '\t' | '#')) {
             match (chars.next()?, quote) {
                 (c @ ('"' | '\''), None) => quote = Some(c),

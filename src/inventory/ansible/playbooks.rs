@@ -119,7 +119,8 @@ fn may_match<'a>(pattern: &str, names: &(impl Iterator<Item = &'a str> + Clone))
         let glob = globset::Glob::new(name).map(|glob| glob.compile_matcher());
         name == "all" || glob.is_ok_and(|glob| names.clone().any(|name| glob.is_match(name)))
     };
-    let (mut has_plain_term, mut is_named) = (false, false);
+    let mut has_plain_term = false;
+    let mut is_named = false;
     for term in pattern.split([',', ':']).map(str::trim) {
         if let Some(term) = term.strip_prefix('!') {
             if matches(term) && !term.contains('[') {

@@ -31,7 +31,8 @@ impl Parser<'_> {
 
     /// Items with commas between them, and whether there was a comma.
     fn items<T>(&mut self, item: impl Fn(&mut Self) -> Option<T>) -> Option<(Vec<T>, bool)> {
-        let (mut items, mut comma) = (Vec::new(), false);
+        let mut items = Vec::new();
+        let mut comma = false;
         while !self.at_end() && !self.rest.trim_start().starts_with([')', ']', '}']) {
             items.push(item(self)?);
             if !self.eat(",") {
@@ -99,7 +100,8 @@ impl Parser<'_> {
         let start = self.rest.trim_start();
         let quoted = start.strip_prefix(['r', 'R', 'u', 'U', 'b', 'B']).unwrap_or(start);
         let quote = ["'''", "\"\"\"", "'", "\""].into_iter().find(|quote| quoted.starts_with(quote))?;
-        let (mut chars, mut text) = (quoted[quote.len()..].chars(), String::new());
+        let mut chars = quoted[quote.len()..].chars();
+        let mut text = String::new();
         while !chars.as_str().starts_with(quote) {
             match chars.next()? {
                 '\\' if start.starts_with(['r', 'R']) => text.extend(['\\', chars.next()?]),

@@ -112,7 +112,8 @@ impl Builder<'_> {
         {
             literal.later = Some(later);
         }
-        let (user, port) = (draft.entry.user.as_ref().map(fill), draft.entry.port.map(|port| port.value));
+        let user = draft.entry.user.as_ref().map(fill);
+        let port = draft.entry.port.map(|port| port.value);
         details.settings = settings.iter().chain(&beside).map(|(key, words)| shown(key, words, fill)).collect();
         if let Some(shown) = details.settings.get_mut("address") {
             shown.value.clone_from(&address);

@@ -257,7 +257,8 @@ fn folders_and_files_that_cannot_be_read() {
     std::fs::write(folder.path().join("b.yaml"), "hosts: { b: { connect: { ssh_config: c } } }\n").unwrap();
     std::fs::write(folder.path().join("a.yaml"), "inventory: x\nhosts: { a: }\n").unwrap();
     std::fs::write(folder.path().join("notes.txt"), "{{{").unwrap();
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let inventory = Inventory::load(&[folder.path()], &mut sources, &diags).unwrap();
     assert_eq!(diags.sorted(), []);
     assert_eq!(inventory.hosts().map(|h| h.name.as_str()).collect::<Vec<_>>(), ["a", "b"]);

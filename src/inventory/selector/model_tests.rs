@@ -29,8 +29,10 @@ fn atom() -> impl Strategy<Value = Atom> {
         3 => named.prop_map(|(name, hosts)| Atom(name.to_owned(), hosts.to_vec())),
         1 => position.prop_map(|((name, hosts), (one, two, negative))| {
             let len = hosts.len();
-            let (one, two) = (usize::from(one) % len, usize::from(two) % len);
-            let (from, to) = (one.min(two), one.max(two));
+            let one = usize::from(one) % len;
+            let two = usize::from(two) % len;
+            let from = one.min(two);
+            let to = one.max(two);
             let write = |at: usize| if negative { format!("-{}", len - at) } else { at.to_string() };
             if from == to {
                 Atom(format!("{name}[{}]", write(from)), vec![hosts[from]])

@@ -166,7 +166,9 @@ fn open_ends(rest: &str) -> Option<(Option<i64>, Option<i64>)> {
 
 /// The parts between colons outside of brackets, with their offsets.
 fn split(text: &str) -> Vec<(usize, &str)> {
-    let (mut parts, mut start, mut inside) = (Vec::new(), 0, false);
+    let mut parts = Vec::new();
+    let mut start = 0;
+    let mut inside = false;
     for (at, c) in text.char_indices() {
         match c {
             '[' => inside = true,

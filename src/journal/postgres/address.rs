@@ -94,7 +94,9 @@ impl StoreAddress {
     /// A URL without a place, which logs in at the first of some hosts that has a password.
     pub fn login(&self, hosts: &[StoreHost]) -> String {
         let password = self.password.clone().or_else(|| hosts.iter().find_map(|host| self.stored_password(host)));
-        let (user, database, application) = (encode(&self.user), encode(&self.database), encode(&self.application));
+        let user = encode(&self.user);
+        let database = encode(&self.database);
+        let application = encode(&self.application);
         let options = self.options.as_ref().map(|options| format!("&options={}", encode(options))).unwrap_or_default();
         let password = encode(&password.unwrap_or_default());
         format!(
@@ -109,7 +111,8 @@ impl StoreAddress {
             tracing::warn!("{} is not used, since others have access to it; chmod 600", file.display());
             return None;
         }
-        let (text, port) = (std::fs::read(file).ok()?, host.port.to_string());
+        let text = std::fs::read(file).ok()?;
+        let port = host.port.to_string();
         let find = |name: &str| password_in(&String::from_utf8_lossy(&text), [name, &port, &self.database, &self.user]);
         find(&host.name).or_else(|| host.socket().and_then(|_| find("localhost")))
     }
@@ -117,7 +120,9 @@ impl StoreAddress {
 
 fn hosts(all: &ConnectionParameters) -> Result<Vec<StoreHost>, StoreUrlError> {
     let list = |name| all.get(name).map(|text| text.split(',').collect::<Vec<_>>()).unwrap_or_default();
-    let (names, addresses, ports) = (list("host"), list("hostaddr"), list("port"));
+    let names = list("host");
+    let addresses = list("hostaddr");
+    let ports = list("port");
     let count = names.len().max(addresses.len()).max(1);
     if !names.is_empty() && !addresses.is_empty() && names.len() != addresses.len() {
         return Err(all.invalid("hostaddr", "must have one address for each host"));
@@ -152,7 +157,8 @@ fn default_host(port: u16) -> String {
 /// The password of the first line of a password file that matches host, port, database and user.
 fn password_in(text: &str, wanted: [&str; 4]) -> Option<String> {
     text.lines().filter(|line| !line.starts_with('#')).find_map(|line| {
-        let (mut fields, mut chars) = (vec![String::new()], line.chars());
+        let mut fields = vec![String::new()];
+        let mut chars = line.chars();
         while let Some(next) = chars.next() {
             match next {
                 ':' => fields.push(String::new()),

@@ -38,7 +38,8 @@ impl StoreConnector {
     }
 
     pub async fn connect(&self) -> sqlx::Result<(PgConnection, StoreRoute)> {
-        let (hosts, first) = (&self.address.hosts, self.last.load(Ordering::Relaxed));
+        let hosts = &self.address.hosts;
+        let first = self.last.load(Ordering::Relaxed);
         let mut failures = Vec::new();
         for host in (first..hosts.len()).chain(0..first) {
             match within(self.address.timeout, Box::pin(self.connect_to(host))).await {
@@ -132,7 +133,8 @@ pub async fn accept(listener: &UnixListener) -> io::Result<UnixStream> {
 
 /// Ends when either side does, so that a silent server holds nothing.
 pub async fn carry(mut near: UnixStream, far: Box<dyn ByteStream>) {
-    let ((mut from_near, mut to_near), (mut from_far, mut to_far)) = (near.split(), tokio::io::split(far));
+    let (mut from_near, mut to_near) = near.split();
+    let (mut from_far, mut to_far) = tokio::io::split(far);
     tokio::select! {
         _ = tokio::io::copy(&mut from_near, &mut to_far) => {}
         _ = tokio::io::copy(&mut from_far, &mut to_near) => {}

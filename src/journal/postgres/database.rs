@@ -71,8 +71,8 @@ pub fn runtime() -> Result<Handle, JournalError> {
 impl Database {
     /// Connects, and brings the schema to the present format. Blocking.
     pub fn open(url: &str, patience: StorePatience) -> Result<Self, JournalError> {
-        let (connector, turns) =
-            (StoreConnector::new(StoreAddress::parse(url)?), Arc::new(Semaphore::new(CONNECTIONS)));
+        let connector = StoreConnector::new(StoreAddress::parse(url)?);
+        let turns = Arc::new(Semaphore::new(CONNECTIONS));
         let shared = Arc::new(Shared { connector, turns, state: Mutex::default() });
         let database = Self { shared, runtime: runtime()?, patient: patience == StorePatience::Always };
         wait(database.execute(sql("SELECT")))?;
@@ -101,7 +101,8 @@ impl Database {
     }
 
     fn send<R: RowTuple>(&self, statement: SqlStatement, repeatable: bool) -> StoreFuture<Vec<R>> {
-        let (database, runtime) = (self.clone(), self.runtime.clone());
+        let database = self.clone();
+        let runtime = self.runtime.clone();
         let work = async move {
             let began = Instant::now();
             loop {
@@ -174,7 +175,8 @@ impl Database {
 
     /// Waits before the next try, or returns the error if there is to be none.
     pub async fn pause(&self, error: sqlx::Error, again: bool) -> Result<(), JournalError> {
-        let (store, why) = (self.shared.connector.address.to_string(), reason(&error));
+        let store = self.shared.connector.address.to_string();
+        let why = reason(&error);
         if again && may_pass(&error) {
             let since = *self.shared.state.lock().away_since.get_or_insert_with(|| {
                 tracing::warn!("waiting up to {} s for {store}: {why}", OUTAGE.as_secs());

@@ -54,8 +54,8 @@ pub fn together(mut tries: Vec<(String, sqlx::Error)>) -> sqlx::Error {
         return tries.remove(0).1;
     }
     let words: Vec<String> = tries.iter().map(|(label, error)| format!("{label}: {}", reason(error))).collect();
-    let (words, any) =
-        (words.join("; "), |holds: fn(&sqlx::Error) -> bool| tries.iter().any(|(_, error)| holds(error)));
+    let words = words.join("; ");
+    let any = |holds: fn(&sqlx::Error) -> bool| tries.iter().any(|(_, error)| holds(error));
     match (any(is_silence), any(may_pass)) {
         (true, _) => io::Error::new(io::ErrorKind::TimedOut, words).into(),
         (false, true) => io::Error::other(words).into(),

@@ -53,7 +53,9 @@ async fn range(database: &Database, run: &RunId, file: &str, mut from: u64, to: 
 
 impl Files for Database {
     fn blob(&self, run: &RunId, blob: &BlobRef) -> StoreFuture<Option<Vec<u8>>> {
-        let (database, run, blob) = (self.clone(), run.clone(), blob.clone());
+        let database = self.clone();
+        let run = run.clone();
+        let blob = blob.clone();
         Box::pin(async move {
             let bytes = range(&database, &run, &blob.file, blob.offset, blob.offset.saturating_add(blob.len)).await?;
             Ok((Digest::of(&bytes) == blob.digest).then_some(bytes))
@@ -61,7 +63,9 @@ impl Files for Database {
     }
 
     fn read(&self, run: &RunId, name: &str) -> StoreFuture<Option<Vec<u8>>> {
-        let (database, run, name) = (self.clone(), run.clone(), name.to_owned());
+        let database = self.clone();
+        let run = run.clone();
+        let name = name.to_owned();
         Box::pin(async move {
             let Some(end) = length(&database, &run, &name).await? else { return Ok(None) };
             // one that is packed meanwhile ends early
@@ -125,7 +129,8 @@ struct Open {
 
 impl OpenFiles for Open {
     fn add_output(&self, bytes: &[u8]) -> Result<(BlobRef, u64), JournalError> {
-        let (len, digest) = (bytes.len() as u64, Digest::of(bytes));
+        let len = bytes.len() as u64;
+        let digest = Digest::of(bytes);
         let mut end = self.output.lock();
         let offset = *end;
         add(&self.session, &self.run, OUTPUT, offset, bytes);

@@ -91,7 +91,8 @@ impl Locks for SessionLocks {
     fn take_run(&self, run: &RunId) -> StoreFuture<Option<Arc<dyn HeldRun>>> {
         let holder =
             format!("process {} on {}", std::process::id(), rustix::system::uname().nodename().to_string_lossy());
-        let (taken, run) = (self.take_row(run.to_string(), &holder), run.clone());
+        let taken = self.take_row(run.to_string(), &holder);
+        let run = run.clone();
         Box::pin(async move { Ok(taken.await?.map(|lock| -> Arc<dyn HeldRun> { Arc::new(Held { run, lock }) })) })
     }
 

@@ -30,7 +30,8 @@ pub struct StoreRelay {
 impl StoreRelay {
     /// Listens in a folder that only this user can enter.
     pub fn start(url: &str) -> Result<Self, JournalError> {
-        let (address, runtime) = (StoreAddress::parse(url)?, database::runtime()?);
+        let address = StoreAddress::parse(url)?;
+        let runtime = database::runtime()?;
         let _entered = runtime.enter();
         let private = tempfile::Builder::new().prefix("refloat-").permissions(Permissions::from_mode(0o700)).tempdir();
         let private =
@@ -46,7 +47,8 @@ impl StoreRelay {
 
 /// Options with which sqlx reaches the store at a URL. They are valid as long as this process lives.
 pub fn connect_options(url: &str) -> Result<PgConnectOptions, JournalError> {
-    let (connector, runtime) = (StoreConnector::new(StoreAddress::parse(url)?), database::runtime()?);
+    let connector = StoreConnector::new(StoreAddress::parse(url)?);
+    let runtime = database::runtime()?;
     let _entered = runtime.enter();
     let failed =
         |error: sqlx::Error| JournalError::Postgres { store: connector.address.to_string(), why: reason(&error) };

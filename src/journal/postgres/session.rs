@@ -50,7 +50,8 @@ pub struct StoreSession {
 impl StoreSession {
     pub fn start(database: &Database) -> Self {
         let id = RunId::generate().to_string();
-        let ((queue, writes), (failed, failure)) = (mpsc::unbounded_channel(), watch::channel(None));
+        let (queue, writes) = mpsc::unbounded_channel();
+        let (failed, failure) = watch::channel(None);
         let writer = Writer { id: id.clone(), database: database.clone(), connection: None, commits: 0 };
         database.runtime.spawn(writer.write_all(writes, failed));
         Self { id, database: database.clone(), queue, failure }
@@ -183,7 +184,9 @@ impl Writer {
 /// The writes of the next commit and their size; no writes for a heartbeat. None when the session is dropped.
 async fn gather(queue: &mut mpsc::UnboundedReceiver<SessionWrite>) -> Option<(Vec<SessionWrite>, usize)> {
     let due = Instant::now() + HEARTBEAT;
-    let (mut writes, mut bytes, mut awaited) = (Vec::new(), 0, false);
+    let mut writes = Vec::new();
+    let mut bytes = 0;
+    let mut awaited = false;
     while bytes < FULL {
         let next = if awaited { queue.try_recv().ok().map(Some) } else { timeout_at(due, queue.recv()).await.ok() };
         let Some(write) = next else { break };

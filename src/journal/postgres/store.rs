@@ -26,7 +26,8 @@ impl Store for Database {
             SELECT concat_ws(' ', 'documents'::regclass::oid, system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8))
             FROM pg_control_system()";
         let text = |rows: Vec<(String,)>| rows.into_iter().map(|(identity,)| identity).collect::<String>();
-        let (whole, this) = (self.query(sql(SELECT), text), self.clone());
+        let whole = self.query(sql(SELECT), text);
+        let this = self.clone();
         // managed services may withhold these functions
         Box::pin(async move {
             let table = || this.query(sql("SELECT 'documents'::regclass::oid::text"), text);

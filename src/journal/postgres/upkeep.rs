@@ -50,7 +50,8 @@ impl StoreUpkeep for Database {
             DELETE FROM bases WHERE id IN (
                 SELECT id FROM bases WHERE NOT EXISTS (SELECT FROM packs WHERE base = id) FOR UPDATE SKIP LOCKED
             )";
-        let (runs, bases) = (self.execute(sql(RUNS).column(&runs, RunId::as_str)), self.execute(sql(BASES)));
+        let runs = self.execute(sql(RUNS).column(&runs, RunId::as_str));
+        let bases = self.execute(sql(BASES));
         Box::pin(async move {
             runs.await?;
             bases.await

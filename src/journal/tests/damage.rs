@@ -62,7 +62,9 @@ async fn whichever_page_is_damaged_no_run_begins_and_all_that_is_left_is_saved()
     let whole = fs::read(place.file("journal.db")).expect("ours");
     let pages = whole.len() / PAGE;
     assert!(pages > 20, "{pages}");
-    let (mut saved_whole, mut saved_partly, mut lost) = (0, 0, 0);
+    let mut saved_whole = 0;
+    let mut saved_partly = 0;
+    let mut lost = 0;
     for (page, bytes) in (0..pages).flat_map(|page| [(page, 1), (page, PAGE)]) {
         let mut damaged = whole.clone();
         damaged[page * PAGE..][..bytes].fill(0xff);
@@ -129,7 +131,8 @@ async fn a_journal_that_is_gone_while_its_runs_have_left_output_is_no_new_one() 
 
 #[tokio::test]
 async fn what_was_never_written_back_from_the_log_is_saved_too() {
-    let (place, copy) = (TempJournal::new(), TempJournal::new());
+    let place = TempJournal::new();
+    let copy = TempJournal::new();
     drop(begun(&place.open(), "r1").await);
     copy.open();
     let journal = place.open();

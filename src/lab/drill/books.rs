@@ -64,7 +64,8 @@ impl Shelf {
             self.others.push((part, steps.to_vec(), Arc::clone(&made)));
             made
         };
-        let (setup, verify) = (other(DrillPart::Setup, &case.setup), other(DrillPart::Verify, &case.verify));
+        let setup = other(DrillPart::Setup, &case.setup);
+        let verify = other(DrillPart::Verify, &case.verify);
         Some(Books { setup, recover, verify })
     }
 

@@ -78,7 +78,8 @@ impl RunExpectation {
         if let Some(within) = self.within
             && seen.took > within
         {
-            let (took, within) = (seen.took.as_secs_f64(), within.as_secs_f64());
+            let took = seen.took.as_secs_f64();
+            let within = within.as_secs_f64();
             unmet.push(format!("expected recovery within {within:.1} s, but it took {took:.1} s"));
         }
         let done = |wanted: fn(&StepOutcome) -> bool, phase| seen.steps(phase, wanted);
@@ -140,7 +141,8 @@ impl RunExpectation {
             let all: IndexSet<&str> = of_step.filter_map(open_until).collect();
             let said = all.iter().copied().collect::<Vec<_>>().join(", ");
             let said = if all.is_empty() { "known".to_owned() } else { format!("unknown until {said}") };
-            let (step, wanted) = (&step.value, &until.value);
+            let step = &step.value;
+            let wanted = &until.value;
             (!all.iter().any(|had| is(had, until)))
                 .then(|| format!("expected `{step}` to be unknown until `{wanted}`, but it is {said}"))
         });

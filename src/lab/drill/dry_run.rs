@@ -103,7 +103,8 @@ mod tests {
         let line = |ready, symptom, verdict| {
             DryRun { ready, symptom, reason: String::new(), unmet_waits: Vec::new() }.line(verdict)
         };
-        let (absent, present) = (Some(Symptom::Absent), Some(Symptom::Present));
+        let absent = Some(Symptom::Absent);
+        let present = Some(Symptom::Present);
         assert_eq!(line(false, absent, Verdict::Refused), "the outage is absent, so a run would be refused");
         assert_eq!(line(false, absent, Verdict::NotReady), "not ready, the outage is absent");
         assert_eq!(line(true, present, Verdict::Ready), "ready, the outage is present");
@@ -116,7 +117,8 @@ mod tests {
     #[test]
     fn what_did_not_come_true_is_told() {
         let said = |ready, symptom| DryRun { ready, symptom, reason: "no sudo".to_owned(), unmet_waits: Vec::new() };
-        let (absent, present) = (Some(Symptom::Absent), Some(Symptom::Present));
+        let absent = Some(Symptom::Absent);
+        let present = Some(Symptom::Present);
         let well = |verdict| RunResult { verdict, step: Some("leader"), surprised: false };
         let unmet = |wait: &str| DryRun { unmet_waits: vec![wait.to_owned()], ..said(true, None) };
         let none: [&str; 0] = [];

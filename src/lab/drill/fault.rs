@@ -176,7 +176,8 @@ impl TimedFault {
             What::Each(hosts, make) => Ok(resolve(hosts)?.into_iter().map(&**make).collect()),
             What::Whole(fault) => Ok(vec![fault.clone()]),
             What::Between(a, b, make) => {
-                let (a, b) = (resolve(a)?, resolve(b)?);
+                let a = resolve(a)?;
+                let b = resolve(b)?;
                 match a.iter().find(|host| b.contains(host)) {
                     Some(both) => Err(wrong(format!("{both} is on both sides of the partition"))),
                     None => Ok(vec![make(a, b)]),
@@ -384,7 +385,8 @@ mod tests {
             let line =
                 line.replace("PORT", "80").replace("ADDRESS", "10.66.0.99").replace("COMMAND", "echo \"a: #b\"\n}");
             let fault = Fault::parse(&line.split(' ').collect::<Vec<_>>()).unwrap();
-            let (yaml, diags) = (fault.yaml(), Diagnostics::new());
+            let yaml = fault.yaml();
+            let diags = Diagnostics::new();
             let tree = text::parse(Sources::default().add("fault", yaml.as_str()), &yaml, &diags).unwrap();
             let read = match TimedFault::decode(&tree, &diags).unwrap_or_else(|| panic!("{yaml}")).what {
                 What::Each(hosts, make) => make(hosts.text()),

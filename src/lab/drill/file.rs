@@ -208,7 +208,8 @@ variants:
 ";
 
     fn parse(text: &str) -> (Option<Drill>, Vec<String>) {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = sources.add("drill", text);
         let drill = Drill::parse(source, Path::new(text::built_in::ROOT), &mut sources, &diags);
         (drill, diags.into_sorted().into_iter().map(|finding| finding.message).collect())

@@ -55,6 +55,7 @@ impl StepHook for Breaker {
 
 /// Causes faults, and waits for them. Commands and waits end when the drill is cancelled.
 pub(super) async fn apply(lab: &Lab, faults: Vec<Fault>, cancel: &CancelSignal) -> Result<(), LabError> {
-    let (lab, cancel) = (lab.clone(), cancel.clone());
+    let lab = lab.clone();
+    let cancel = cancel.clone();
     tokio::task::spawn_blocking(move || lab.faults_unless(&faults, &|| cancel.level() != CancelLevel::Go)).await?
 }

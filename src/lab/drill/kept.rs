@@ -108,7 +108,8 @@ fn unfit(lab: &Lab, why: String) -> LabError {
 
 /// Describes the difference between a lab and the wanted spec, if any.
 fn differs(lab: &Lab, wanted: &LabSpec) -> Option<String> {
-    let ((kit, digest), has) = (&lab.record.kit, &lab.record.spec);
+    let (kit, digest) = &lab.record.kit;
+    let has = &lab.record.spec;
     let names = |spec: &LabSpec| spec.hosts.iter().map(|host| host.name.as_str()).collect::<Vec<_>>().join(", ");
     Some(if lab.mode() == Isolation::Loopback {
         "it has no namespaces".to_owned()

@@ -109,10 +109,12 @@ impl LoadedDrill {
             }
         };
         if let DrillStage::Lab(lab, outputs) = stage {
-            let (KitProducts { values, env }, path) = (KitProducts::read(lab.dir())?, lab.inventory_path());
+            let KitProducts { values, env } = KitProducts::read(lab.dir())?;
+            let path = lab.inventory_path();
             let values = Value::map(values.into_iter().map(|(name, value)| (name, value.value())));
             let inventory = sources.add(path.display().to_string(), crate::files::read(&path)?);
-            let (folder, outputs) = (lab.dir().to_owned(), outputs.cloned());
+            let folder = lab.dir().to_owned();
+            let outputs = outputs.cloned();
             return Ok((LabAccess { inventory, folder, env, variables, values, outputs }, lab.hosts().to_vec()));
         }
         let record = Record::new(spec.clone(), Isolation::Root, "ops".to_owned(), LabEndpoint::of(spec));

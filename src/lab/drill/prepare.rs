@@ -175,7 +175,8 @@ impl Checked<'_> {
             ignored.tolerate_slips();
             planner.plan(book, params, sources, &ignored)
         };
-        let (setup, verify) = (plan(&books.setup, &filled.params)?, plan(&books.verify, &filled.params)?);
+        let setup = plan(&books.setup, &filled.params)?;
+        let verify = plan(&books.verify, &filled.params)?;
         let params = recover.runbook.rehearsed(&filled.params);
         let night = (params.len() != filled.params.len()).then(|| plan(&books.recover, &params)).flatten();
         let night = night.unwrap_or_else(|| Arc::clone(&recover));
@@ -194,7 +195,8 @@ impl Planner<'_> {
         sources: &mut Sources,
         diags: &Diagnostics,
     ) -> Option<Arc<Plan>> {
-        let (mut book, mut params) = (book.clone(), params.clone());
+        let mut book = book.clone();
+        let mut params = params.clone();
         let gone = leave_out(&mut book, &self.later);
         params.retain(|name, _| !gone.contains(name));
         let env = |name: &str| self.lab.env.iter().find(|(known, _)| known == name).map(|(_, value)| value.clone());

@@ -64,7 +64,8 @@ fn form(kind: &str, g: &mut SchemaGenerator) -> (Schema, &'static str) {
         "hide" => (of::<Selector>(g), "Drop the packets of the operator to hosts."),
         "keep_data" => (of::<Hosts>(g), "Copy the data for a later `stale_data`."),
         "wait" => {
-            let (time, until) = (of::<Dur>(g), of::<Wait>(g));
+            let time = of::<Dur>(g);
+            let until = of::<Wait>(g);
             (json_schema!({ "anyOf": [time, until] }), "Wait for a duration, or until a command succeeds.")
         }
         "power_off" => (of::<Selector>(g), "Power hosts off; their disks keep their data."),

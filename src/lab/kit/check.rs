@@ -27,7 +27,8 @@ pub(super) fn check(kit: &Kit, sources: &Sources, diags: &Diagnostics) {
         diags.error("lab", kit.fields.groups.keys().next().unwrap_or(&kit.fields.kit).span, why.to_string());
     }
     // in the order of a start, so that nothing reads a value before it is made
-    let (fields, names) = (&kit.fields, checker.texts.names(None));
+    let fields = &kit.fields;
+    let names = checker.texts.names(None);
     for tree in fields.vars.values() {
         DataTemplate::as_written(tree).texts(&mut |text| drop(names.check(text, sources, diags)));
     }
@@ -47,7 +48,8 @@ struct Checker<'a> {
 
 impl Checker<'_> {
     fn declarations(&self) {
-        let (fields, diags) = (&self.kit.fields, self.diags);
+        let fields = &self.kit.fields;
+        let diags = self.diags;
         for name in [&fields.kit].into_iter().chain(fields.programs.keys()).chain(fields.env.keys()) {
             self.word(name);
         }

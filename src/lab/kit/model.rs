@@ -103,7 +103,8 @@ impl Kit {
         let mut hosts = Vec::new();
         for (name, group) in groups {
             let group = group.unwrap_or_default();
-            let (prefix, digits) = (group.prefix.unwrap_or_else(|| name.replace('_', "-")), usize::from(group.digits));
+            let prefix = group.prefix.unwrap_or_else(|| name.replace('_', "-"));
+            let digits = usize::from(group.digits);
             hosts.extend((1..=group.count.unwrap_or(n)).map(|i| (format!("{prefix}-{i:0digits$}"), name.clone())));
         }
         hosts

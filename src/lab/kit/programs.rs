@@ -127,7 +127,8 @@ impl Kit {
 
     /// Fills the kit's folder in the cache, which must then have the file `wanted`.
     fn fetch(&self, fetch: &Fetch, wanted: &Path, machine: &LabEnvironment) -> Result<(), LabError> {
-        let (cache, folder) = (&machine.cache, machine.cache.join(&self.fetcher));
+        let cache = &machine.cache;
+        let folder = machine.cache.join(&self.fetcher);
         fs::create_dir_all(cache).map_err(at(cache))?;
         let work = tempfile::Builder::new().prefix(".fetch-").tempdir_in(cache).map_err(at(cache))?;
         let filled = work.path().join("filled");
@@ -164,7 +165,8 @@ fn unpackaged(name: &str, program: &Program, why: Option<String>) -> MissingPrer
 pub(crate) fn provide(dir: &Path, kit: &Kit, programs: &[(String, PathBuf)]) -> Result<(), LabError> {
     let mut mounts = String::new();
     for (name, file) in programs {
-        let (on_hosts, target) = (dir.join("bin").join(name), file.to_string_lossy());
+        let on_hosts = dir.join("bin").join(name);
+        let target = file.to_string_lossy();
         files::link(&target, &dir.join(TOOLS).join(name))?;
         // hosts see /usr, where a program finds the files installed beside it
         if file.starts_with("/usr") {

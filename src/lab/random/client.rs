@@ -87,7 +87,8 @@ impl<'a> Client<'a> {
     /// Writes through a host whenever it has power, until the sender of `stop` is dropped.
     pub(super) fn keep_writing(&self, host: &str, stop: &Receiver<()>) {
         // the clients start one after another
-        let (hosts, mut turn) = (&self.world.hosts, 0);
+        let hosts = &self.world.hosts;
+        let mut turn = 0;
         let step = PACE / u32::try_from(hosts.len()).unwrap_or(1);
         let mut pause = hosts.iter().take_while(|other| *other != host).map(|_| step).sum();
         while stop.recv_timeout(std::mem::replace(&mut pause, PACE)) == Err(RecvTimeoutError::Timeout) {
@@ -112,7 +113,8 @@ impl<'a> Client<'a> {
 
     /// Sends a request with a new value, and records it. Returns the value if it is acknowledged.
     pub(super) fn send(&self, host: &str, request: Request, limit: Duration) -> Result<u32, LabError> {
-        let (value, began) = (self.last.fetch_add(1, Ordering::Relaxed) + 1, self.now());
+        let value = self.last.fetch_add(1, Ordering::Relaxed) + 1;
+        let began = self.now();
         let key = if let Request::Update(key) | Request::Delete(key) = request { key } else { value };
         let sent = self.command(request).map_or(Ok(()), |command| self.about((key, value), host, command, limit));
         let span = Span { began, ended: self.now() };
@@ -227,7 +229,8 @@ impl<'a> Client<'a> {
             let printed = command.as_ref().map(list).transpose()?;
             Ok(printed.filter(|text| !text.trim_end().ends_with(UNREAD)).map(|text| self.lines(&text)))
         };
-        let (settings, tasks) = (lines(&self.commands.settings)?, lines(&self.commands.tasks)?);
+        let settings = lines(&self.commands.settings)?;
+        let tasks = lines(&self.commands.tasks)?;
         let [stored, kept, snapshots] = [stored, kept, snapshots].map(|printed| keys(&printed).into_keys().collect());
         Ok(Disk { stored, kept, snapshots, is_unread, settings, tasks })
     }

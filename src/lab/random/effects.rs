@@ -50,7 +50,8 @@ fn each(hit: &Hit, make: impl Fn(String) -> Fault) -> Vec<Fault> {
 impl Effects<'_> {
     /// The faults that cause a hit.
     pub(super) fn of(&self, hit: &Hit) -> Result<Groups, LabError> {
-        let (service, path) = (|| self.world.service.clone(), || self.path(&hit.name));
+        let service = || self.world.service.clone();
+        let path = || self.path(&hit.name);
         let start = each(hit, |host| Fault::Start { host, service: service() });
         let restart = each(hit, |host| Fault::Restart { host, service: service() });
         let power_off = each(hit, |host| Fault::PowerOff { host });
@@ -89,7 +90,8 @@ impl Effects<'_> {
             Kind::FillDisk => vec![each(hit, |host| Fault::FillDisk { host, path: path() })],
             Kind::BadSetting | Kind::WrongSetting => vec![self.run(hit, |rule| &rule.command, "")?, restart],
             Kind::CrashLoop => {
-                let (crash, wait) = (self.world.crash(&hit.hosts), vec![Fault::Wait { time: CRASHES }]);
+                let crash = self.world.crash(&hit.hosts);
+                let wait = vec![Fault::Wait { time: CRASHES }];
                 vec![crash.clone(), wait.clone(), crash.clone(), wait, crash]
             }
             Kind::Pause => vec![self.stall(hit, ProcessFault::Pause)],

@@ -84,7 +84,8 @@ impl Rule {
         for lab in labs.iter().filter(|lab| !all.contains(&lab.as_str())) {
             diags.error("wrong-value", lab.span, unknown("lab", lab, all.iter()).to_string());
         }
-        let (labs, weight) = (labs.into_iter().map(|lab| lab.value).collect(), weight.unwrap_or(1));
+        let labs = labs.into_iter().map(|lab| lab.value).collect();
+        let weight = weight.unwrap_or(1);
         Some(Self { kind, labs, weight, causes, loses_writes, path, port, command, repair })
     }
 }
@@ -103,7 +104,8 @@ impl RandomSettings {
                 diags.error("name", name.span, format!("`{}` is not a valid name", name.value)).help("use kebab-case");
             }
             let Some(spec) = spec(&world.lab) else { continue };
-            let (weight, settle) = (world.weight.unwrap_or(1), world.settle.map_or(SETTLE, Duration::from));
+            let weight = world.weight.unwrap_or(1);
+            let settle = world.settle.map_or(SETTLE, Duration::from);
             let group = world.hosts.as_ref().or(fields.hosts.as_ref());
             let members = spec.hosts.iter().filter(|host| group.is_none_or(|group| host.groups.contains(group)));
             let hosts: Vec<String> = members.map(|host| host.name.clone()).collect();
@@ -115,10 +117,12 @@ impl RandomSettings {
             }
             let answers = fields.answers.clone().into_iter().chain(world.answers).collect();
             let written = Value::from_tree(&world.lab).to_json();
-            let (service, params) = (world.service.unwrap_or_else(|| fields.service.clone()), world.params);
+            let service = world.service.unwrap_or_else(|| fields.service.clone());
+            let params = world.params;
             let process = world.process.or_else(|| fields.process.clone()).unwrap_or_else(|| fields.service.clone());
             let data = world.data.unwrap_or_else(|| fields.data.clone());
-            let (port, inventory) = (world.port, world.inventory);
+            let port = world.port;
+            let inventory = world.inventory;
             let world = LabChoice {
                 spec,
                 written,
@@ -241,7 +245,8 @@ impl RandomSettings {
 
     /// The value of a drill's key, and the findings about it.
     pub(super) fn parse(random: &str) -> (Self, Vec<String>) {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\n";
         let source = sources.add("drill", format!("{head}random: {random}"));
         let drill = crate::drill::Drill::parse(source, text::built_in::ROOT.as_ref(), &mut sources, &diags);

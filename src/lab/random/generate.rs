@@ -81,7 +81,8 @@ impl Dice {
 pub fn generate(random: &RandomSettings, seed: u64) -> Option<GeneratedOutage> {
     let mut outage = first_act(random, seed)?;
     let mut writer = Writer::new(random, &outage.lab, Dice(seed ^ SECOND_ACT));
-    let (is_interrupted, is_repeated) = (writer.dice.chance(1, 2), writer.dice.chance(1, 3));
+    let is_interrupted = writer.dice.chance(1, 2);
+    let is_repeated = writer.dice.chance(1, 3);
     let again = if is_repeated { writer.again() } else { Vec::new() };
     let chore = writer.chore(&outage.before);
     let chore = if is_interrupted { chore } else { None };
@@ -183,7 +184,8 @@ impl<'a> Writer<'a> {
 
     /// Adds any fault on at most `most` hosts that have power. A bad setting hits them all.
     fn add_any(&mut self, most: usize) {
-        let (all, mut hosts) = (self.all.len(), self.all.clone());
+        let all = self.all.len();
+        let mut hosts = self.all.clone();
         hosts.retain(|host| !self.in_force.is_off(host));
         let fits = |kind: Kind| kind != Kind::Load && !kind.is_by_hand() && (all > 1 || !kind.has_sides());
         let Some(Hit { kind, .. }) = self.choose(fits) else { return };
@@ -204,7 +206,8 @@ impl<'a> Writer<'a> {
         let mut hosts = self.all.clone();
         hosts.retain(|host| self.in_force.reaches(host));
         if hosts.len() < self.all.len() && self.has(Kind::is_by_hand) && self.dice.chance(1, 4) {
-            let (fault, hosts) = (self.choose(Kind::is_by_hand), self.dice.some(&hosts, 1));
+            let fault = self.choose(Kind::is_by_hand);
+            let hosts = self.dice.some(&hosts, 1);
             self.push(fault, hosts);
         }
     }
@@ -277,7 +280,8 @@ impl<'a> Writer<'a> {
     /// The chore that is interrupted in place of the recovery. Only some faults need a run, and fewer leave copies.
     fn chore(&mut self, first: &[Hit]) -> Option<Chore> {
         let has = |such: fn(Kind) -> bool| first.iter().any(|hit| such(hit.kind));
-        let (needs_run, has_copies) = (has(|kind| stops(kind) || kind.takes_data()), has(Kind::takes_data));
+        let needs_run = has(|kind| stops(kind) || kind.takes_data());
+        let has_copies = has(Kind::takes_data);
         // lost servers that can return are the greatest danger to an interrupted recovery
         let may_return = has(|kind| kind.hides() && kind.heals());
         let chores = [
@@ -335,7 +339,8 @@ impl<'a> Writer<'a> {
             self.add(|kind| kind == Kind::Reboot, host);
         }
         if self.dice.chance(1, 4) {
-            let (host, is_alone) = (self.dice.some(&hosts, 1), self.all.len() == 1);
+            let host = self.dice.some(&hosts, 1);
+            let is_alone = self.all.len() == 1;
             // a run keeps the addresses of its plan
             let is_out = |kind: Kind| kind == Kind::NewAddress || kind.needs_command() || kind.is_subtle();
             self.add(|kind| !(is_out(kind) || is_alone && kind.has_sides()), host);

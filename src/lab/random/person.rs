@@ -57,7 +57,9 @@ pub fn play(
         let lab = &Lab::up(dir.path(), world.spec.clone(), machine, &mut |_| {})?;
         let texts = &Texts::new(world, lab.mode(), KitProducts::read(lab.dir())?.values);
         let client = &Client::new(lab, world, &random.commands, texts);
-        let (is_cancelled, record, known) = (program.is_cancelled, &mut record, Known::default());
+        let is_cancelled = program.is_cancelled;
+        let record = &mut record;
+        let known = Known::default();
         let crashing = &Mutex::default();
         let mut person = Person {
             stage: Stage { random, world, lab, client, texts, folder, is_cancelled, crashing, record, known },
@@ -171,7 +173,8 @@ impl<'a> Person<'a> {
         }
         self.stage.dump(false)?;
         self.stage.list()?;
-        let (mut runs, lost) = (stored::runs(&self.stage.folder.join("state"))?, self.stage.folder.join(LOST));
+        let mut runs = stored::runs(&self.stage.folder.join("state"))?;
+        let lost = self.stage.folder.join(LOST);
         if lost.exists() {
             runs.extend(stored::runs(&lost)?);
         }
@@ -234,8 +237,11 @@ impl<'a> Person<'a> {
     /// Follows diagnoses until the goal is reached, or nothing is left to try. Returns whether the last said "healthy",
     /// and all hosts followed.
     fn follow(&mut self, goal: Goal) -> Result<bool, Break> {
-        let (mut followed, mut waits, mut rounds) = (Vec::<Recommendation>::new(), 0, 0);
-        let (random, mut has_failed) = (self.stage.random, false);
+        let mut followed = Vec::<Recommendation>::new();
+        let mut waits = 0;
+        let mut rounds = 0;
+        let random = self.stage.random;
+        let mut has_failed = false;
         loop {
             let diagnosis = self.diagnose()?;
             let all_follow = diagnosis.is_healthy() && self.stage.all_follow();
@@ -331,7 +337,8 @@ impl<'a> Person<'a> {
         // the lab's groups mean nothing there
         let mut params = self.params.clone();
         params.retain(|_, value| !world.spec.hosts.iter().any(|host| host.groups.contains(value)));
-        let (began, file) = (self.stage.client.now(), folder.join(SAVED));
+        let began = self.stage.client.now();
+        let file = folder.join(SAVED);
         let mut args = vec!["diagnose".to_owned()];
         args.extend(self.stage.random.area.clone());
         args.extend([host.clone(), "--all-members".to_owned(), format!("--save-inventory={}", file.display())]);
@@ -388,10 +395,13 @@ impl<'a> Person<'a> {
     /// Runs a command that changes hosts, with the pending fault and interruption if their time comes. Lists the disks
     /// before and after it. `run` is the ID of its run, unless it opens one.
     fn run(&mut self, args: &[String], work: &Work, run: Option<&String>) -> Result<Ended, Break> {
-        let (patience, is_duty) = (self.stage.random.patience, matches!(work, Work::Duty));
+        let patience = self.stage.random.patience;
+        let is_duty = matches!(work, Work::Duty);
         self.stage.list()?;
         self.stage.set_condition(self.condition, true).map_err(Halt::from)?;
-        let (began, mut running, mut is_disturbed) = (self.stage.client.now(), self.start(args, true)?, false);
+        let began = self.stage.client.now();
+        let mut running = self.start(args, true)?;
+        let mut is_disturbed = false;
         let is_continued = ["resume", "undo"].contains(&args[0].as_str());
         if let Some(pending) = &self.interruption {
             running.interrupt_at(pending.moment.clone(), pending.how);
@@ -485,7 +495,8 @@ impl<'a> Person<'a> {
 
     /// Reboots the fenced hosts, and unlocks all that may need a fence. Neither can stop a server that works.
     fn test_fences(&mut self) -> Result<(), Halt> {
-        let (words, stage) = (std::mem::take(&mut self.treated), &mut self.stage);
+        let words = std::mem::take(&mut self.treated);
+        let stage = &mut self.stage;
         let treated = stage.hosts(|host| words.contains(host) && stage.known.in_force.reaches(host));
         let fenced = stage.hosts(|host| treated.contains(host) && stage.client.runs_on(host) == Some(false));
         if !fenced.is_empty() {
@@ -504,7 +515,8 @@ impl<'a> Person<'a> {
 
     /// Runs the command `unlock`, and returns whether it succeeded anywhere. It fails where a fence holds.
     fn unlock(&mut self, hosts: Vec<String>) -> bool {
-        let (client, began) = (self.stage.client, self.stage.client.now());
+        let client = self.stage.client;
+        let began = self.stage.client.now();
         if hosts.is_empty() {
             return false;
         }
@@ -518,9 +530,11 @@ impl<'a> Person<'a> {
 
     /// Puts a healthy cluster on trial, and returns whether it is healthy afterwards.
     fn try_out(&mut self, trial: Trial) -> Result<bool, Break> {
-        let (world, client) = (self.stage.world, self.stage.client);
+        let world = self.stage.world;
+        let client = self.stage.client;
         self.stage.try_out(trial)?;
-        let (began, mut is_unlocked) = (client.now(), false);
+        let began = client.now();
+        let mut is_unlocked = false;
         loop {
             is_unlocked |= self.unlock(world.hosts.clone());
             self.stage.look(world.settle)?;

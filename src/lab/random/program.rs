@@ -347,8 +347,9 @@ mod tests {
     /// The answers typed at these questions, and their record.
     fn typed(questions: &[(&str, QuestionKind, &str)]) -> (Vec<String>, Ended) {
         let given = [("key".to_owned(), vec!["first".to_owned(), "second".to_owned()])].into();
-        let (mut typist, mut ended, mut all) =
-            (Typist { given, answer: None, message: String::new() }, Ended::default(), Vec::new());
+        let mut typist = Typist { given, answer: None, message: String::new() };
+        let mut ended = Ended::default();
+        let mut all = Vec::new();
         for (step, kind, expects) in questions {
             typist.asked(step, Some(*kind), expects, &mut ended);
             all.push(typist.answer.clone().unwrap().0);

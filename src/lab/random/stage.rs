@@ -66,7 +66,9 @@ pub(super) struct Known {
 impl Stage<'_> {
     /// Prepares the hosts, and checks that the judge's commands work.
     pub(super) fn set_up(&mut self) -> Result<(), Halt> {
-        let (client, hosts, commands) = (self.client, &self.world.hosts, &self.random.commands);
+        let client = self.client;
+        let hosts = &self.world.hosts;
+        let commands = &self.random.commands;
         if let Some(setup) = &commands.setup {
             let runs: Result<Vec<_>, LabError> =
                 hosts.iter().map(|host| Ok(Fault::run(host, &client.script(host, setup)?))).collect();
@@ -99,8 +101,11 @@ impl Stage<'_> {
     }
 
     fn check_commands(&self) -> Result<(), Halt> {
-        let (client, commands, look) = (self.client, &self.random.commands, &self.known.look);
-        let (written, mut stored): (BTreeSet<u32>, _) = (look.accepted.values().copied().collect(), BTreeSet::new());
+        let client = self.client;
+        let commands = &self.random.commands;
+        let look = &self.known.look;
+        let written: BTreeSet<u32> = look.accepted.values().copied().collect();
+        let mut stored = BTreeSet::new();
         for host in &self.world.hosts {
             stored.extend(client.disk(host)?.stored);
         }
@@ -153,7 +158,8 @@ impl Stage<'_> {
 
     /// Causes a fault on those of its hosts that have power. One that finds no process to hit is not recorded.
     pub(super) fn hit(&mut self, hit: &Hit, after: Option<String>) -> Result<(), Halt> {
-        let (began, mut hit) = (self.client.now(), hit.cast(&self.world.hosts, &self.known.leader));
+        let began = self.client.now();
+        let mut hit = hit.cast(&self.world.hosts, &self.known.leader);
         let needs_process = matches!(hit.kind, Kind::Pause | Kind::HangDisk | Kind::CrashLoop);
         hit.hosts.retain(|host| hit.kind.has_sides() || !self.known.in_force.is_off(host));
         let running: Vec<&String> = hit.hosts.iter().filter(|host| self.client.runs_on(host) == Some(true)).collect();
@@ -240,7 +246,8 @@ impl Stage<'_> {
 
     /// Reboots all hosts, or kills the leader and starts it again once another host has had time to take over.
     pub(super) fn try_out(&mut self, trial: Trial) -> Result<(), Halt> {
-        let (began, LabChoice { hosts, service, process, .. }) = (self.client.now(), self.world);
+        let began = self.client.now();
+        let LabChoice { hosts, service, process, .. } = self.world;
         let start = |host: &String| Fault::Start { host: host.clone(), service: service.clone() };
         self.note(began, Entry::Tried(trial));
         if trial == Trial::KillLeader {
@@ -288,7 +295,9 @@ impl Stage<'_> {
     }
 
     pub(super) fn list(&mut self) -> Result<(), Halt> {
-        let (began, client, hosts) = (self.client.now(), self.client, &self.world.hosts);
+        let began = self.client.now();
+        let client = self.client;
+        let hosts = &self.world.hosts;
         let mut disks = IndexMap::new();
         for (host, disk) in hosts.iter().zip(at_once(hosts, |host| client.disk(host))) {
             let mut disk = disk?;
@@ -301,7 +310,9 @@ impl Stage<'_> {
 
     /// Records the other state of the service, if the last look found one side. `is_owed` is false for the dump at the end.
     pub(super) fn dump(&mut self, is_owed: bool) -> Result<(), Halt> {
-        let (began, client, look) = (self.client.now(), self.client, &self.known.look);
+        let began = self.client.now();
+        let client = self.client;
+        let look = &self.known.look;
         let host = if look.is_clear(self.record) { look.accepted.keys().next() } else { None };
         let Some((command, host)) = self.random.commands.state.as_ref().zip(host) else { return Ok(()) };
         // an election may come between
@@ -341,7 +352,8 @@ impl Stage<'_> {
     /// Records the hosts that do not follow the last look, or else the clients that are not served. Returns whether
     /// there are none.
     pub(super) fn all_follow(&mut self) -> bool {
-        let (began, behind) = (self.client.now(), self.client.behind(&self.known.look, self.record.is_leaderless));
+        let began = self.client.now();
+        let behind = self.client.behind(&self.known.look, self.record.is_leaderless);
         if !behind.is_empty() {
             self.note(began, Entry::Behind(behind));
             return false;

@@ -72,7 +72,8 @@ pub(super) fn leaks(values: &IndexMap<String, Stored>, runs: Vec<Run>, folder: &
 /// Each run of a journal.
 pub(super) fn runs(state: &Path) -> Result<Vec<Run>, Halt> {
     let all = async {
-        let (journal, mut all) = (Journal::write_at(&JournalLocation::local(state))?, Vec::new());
+        let journal = Journal::write_at(&JournalLocation::local(state))?;
+        let mut all = Vec::new();
         for run in journal.ids(usize::MAX).await? {
             all.push(Run {
                 id: run.to_string(),

@@ -50,7 +50,8 @@ impl<'a> Texts<'a> {
         diags: &Diagnostics,
     ) {
         let Some(host) = self.world.hosts.first() else { return };
-        let (on_host, elsewhere) = (self.names(Some(host), &[]), self.names(None, &[]));
+        let on_host = self.names(Some(host), &[]);
+        let elsewhere = self.names(None, &[]);
         for text in commands.filter_map(template) {
             on_host.check(&text, sources, diags);
         }

@@ -24,7 +24,8 @@ pub fn variant(random: &RandomSettings, outage: &GeneratedOutage, record: &Outag
     let setup = random.commands.setup.iter().flat_map(|setup| world.hosts.iter().map(move |host| (host, setup)));
     let mut faults: Vec<String> = setup.map(|(host, setup)| Fault::run(host, &script(host, setup)).yaml()).collect();
     faults.extend(world.hosts.iter().filter_map(|host| Some(outage.condition?.begin(world, host.clone()).yaml())));
-    let (mut run, mut is_called) = (None, false);
+    let mut run = None;
+    let mut is_called = false;
     for entry in &record.entries {
         match &entry.what {
             Entry::Hit { hit, after } => {
@@ -88,7 +89,8 @@ mod tests {
         let entries = entries.into_iter().map(|what| Timed { span: Span::default(), what }).collect();
         let record = OutageRecord { hosts: random.labs["three"].hosts.clone(), entries, ..OutageRecord::default() };
         let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\nvariants:\n";
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = sources.add("drill", format!("{head}{}", variant(&random, &outage, &record)));
         let drill = Drill::parse(source, refloat_text::built_in::ROOT.as_ref(), &mut sources, &diags);
         assert!(!diags.has_errors(), "{:?}", diags.sorted());

@@ -119,7 +119,8 @@ impl RandomSettings {
         if is_word || words == REPAIR || words.starts_with('@') || words.starts_with(THEN) {
             return Err(NoOutage::Order(words.to_owned()));
         }
-        let ((name, named), all) = (words.split_once(' ').unwrap_or((words, "")), &self.labs[lab].hosts);
+        let (name, named) = words.split_once(' ').unwrap_or((words, ""));
+        let all = &self.labs[lab].hosts;
         let kind = self.faults_of(lab).find(|(known, _)| *known == name).map(|(_, rule)| rule.kind);
         let kind = kind.ok_or_else(|| unknown("fault", name, self.faults_of(lab).map(|(name, _)| name)))?;
         let named: Vec<&str> = named.split_whitespace().collect();

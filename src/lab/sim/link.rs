@@ -189,7 +189,8 @@ impl SimLink {
             "follow-journal" => (LogSource::Journal(word(0)), word(2).trim_start_matches("s=").parse().unwrap_or(0)),
             _ => (LogSource::File(word(0)), word(3).parse().unwrap_or(0)),
         };
-        let (hosts, host) = (Arc::clone(&self.hosts), self.name.clone());
+        let hosts = Arc::clone(&self.hosts);
+        let host = self.name.clone();
         let followed = Followed { hosts, host, log, mark: word(1), at, begun: false };
         Ok(Box::new(Following(followed, Instant::now())))
     }

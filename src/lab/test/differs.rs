@@ -21,7 +21,8 @@ fn way(state: &RunState) -> Way {
 
 /// The differences, one sentence each. The first one is the cause of the others.
 pub fn differences(before: &RunState, now: &RunState) -> Vec<String> {
-    let (was, is) = (way(before), way(now));
+    let was = way(before);
+    let is = way(now);
     let all = was.keys().chain(is.keys().filter(|step| !was.contains_key(*step)));
     let word = |way: &Way, step| way.get(step).cloned().unwrap_or_else(|| "not reached".to_owned());
     let mut told: Vec<String> = all

@@ -186,7 +186,8 @@ impl JournalledRun<'_> {
             while let Some((_, step)) = by_hand.next_if(|(asked, _)| Some(*asked) <= line["after"].as_u64()) {
                 after = Some(self.name(step));
             }
-            let (host, told) = (line["host"].as_str().unwrap_or_default(), &line["told"]);
+            let host = line["host"].as_str().unwrap_or_default();
+            let told = &line["told"];
             if told["call"] == "download" && self.has_failed_download(host) {
                 continue;
             }

@@ -14,7 +14,8 @@ pub fn updated(text: &str, expect: &Tree, ended: &CaseResult) -> String {
     // from the end, so that earlier positions stay valid
     for (key, value) in entries.iter().rev() {
         let Some(seen) = seen(&key.value, ended).filter(|seen| !seen.holds(value)) else { continue };
-        let (from, to) = (value.span.start as usize, value.span.end as usize);
+        let from = value.span.start as usize;
+        let to = value.span.end as usize;
         // the span of a block list includes its last line break
         let end = text[from..to].trim_end().len() + from;
         text.replace_range(from..end, &seen.text());
@@ -61,7 +62,8 @@ impl Seen {
 /// The actual value of a key; none if the key is not updated.
 fn seen(key: &str, ended: &CaseResult) -> Option<Seen> {
     let state = &ended.state;
-    let (word, list) = (Seen::Word, Seen::List);
+    let word = Seen::Word;
+    let list = Seen::List;
     Some(match key {
         "outcome" => word(ExpectedOutcome::of(ended.closed.verdict)?.word().to_owned()),
         "step" => word(ended.closed.step.as_deref().map_or("null".to_owned(), id)),

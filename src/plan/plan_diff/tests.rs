@@ -104,7 +104,8 @@ groups: { web: { hosts: "web-*" } }
 const FILES: [&str; 3] = [BOOK, INVENTORY, TEMPLATE];
 
 fn planned([book, inventory, template]: [&str; 3], token: &str) -> Option<Arc<Plan>> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let source = sources.add("book.yaml", book);
     let runbook = runbook::parse(source, &sources, &diags)?;
     let mut templates = TemplateFiles::new();
@@ -143,9 +144,12 @@ fn told(then: &Arc<Plan>, file: usize, from: &str, to: &str) -> Vec<String> {
 
 #[test]
 fn whatever_is_done_otherwise_is_told_and_nothing_else() {
-    let (b, i, t) = (0, 1, 2);
+    let b = 0;
+    let i = 1;
+    let t = 2;
     let see = "step see";
-    let (then, mut wrong) = (plan(), Vec::new());
+    let then = plan();
+    let mut wrong = Vec::new();
     for (file, from, to, expected) in [
         // documentation and unused values
         (b, "title: Effects", "title: Others", vec![]),
@@ -285,7 +289,8 @@ fn a_plan_that_was_stored_does_the_same_on_the_same_hosts() {
              - {{ id: two, note: '{{{{join (pluck targets.read \"address\")}}}} {{{{join (pluck targets.read \"vars.port\")}}}}' }}\n"
         );
         let plan = planned([&book, inventory, ""], "s3cret").unwrap_or_else(|| panic!("{selector}"));
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let given = OperatorInputs {
             params: &[],
             written: None,

@@ -102,7 +102,8 @@ fn all_hosts(nested: &NestedStep<'_>) -> String {
 
 /// The texts of an action, each after the hosts that get it.
 fn by_hosts(nested: &NestedStep<'_>, action: &dyn Action) -> Vec<(String, String)> {
-    let (view, brief) = (nested.view, action.brief());
+    let view = nested.view;
+    let brief = action.brief();
     let spelled = spelled_out(&brief, nested.book);
     // a preview knows no values of hosts that are picked later
     if view.hosts.is_empty() || spelled != brief && view.on.is_some() {

@@ -25,7 +25,8 @@ pub(super) fn forks<'a>(steps: &[NestedStep<'a>]) -> Vec<ConditionalWay<'a>> {
             (StepBody::Group(_) | StepBody::Use(_), Some(title), [condition]) => Some((nested, title, condition)),
             _ => None,
         });
-    let (groups, mut ways): (Vec<_>, _) = (groups.collect(), Vec::new());
+    let groups: Vec<_> = groups.collect();
+    let mut ways = Vec::new();
     for (at, (nested, title, condition)) in groups.iter().enumerate() {
         let opposite = groups.iter().position(|(other, _, its)| are_opposite((nested, condition), (other, its)));
         ways.extend(opposite.map(|other| ConditionalWay {

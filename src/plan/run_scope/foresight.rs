@@ -28,7 +28,8 @@ impl RunScope {
 
     /// Clears the results and picks that an upcoming step has from an earlier pass.
     pub(crate) fn unlearn(&self, step: &Step) {
-        let (id, mut known) = (self.qualified(&step.id.value), self.lock());
+        let id = self.qualified(&step.id.value);
+        let mut known = self.lock();
         known.results.remove(&id);
         known.over.remove(&id);
         if let StepBody::Pick(picks) = &step.body {

@@ -210,7 +210,8 @@ impl ModelChecker {
 
     /// Breaks a forced quorum off after its fence, and takes the last write from the disk of each survivor.
     fn roll_back(&mut self, before: &ModelWorld, advice: &Advice) {
-        let (mut world, survivors) = (*before, set(&advice.survivors));
+        let mut world = *before;
+        let survivors = set(&advice.survivors);
         world.wipe(set(&advice.lost) & world.reachable());
         world.stop(survivors);
         each(survivors).for_each(|server| world.logs[server] = before.log(server).writes().nth(1));

@@ -128,7 +128,8 @@ pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(Mo
     for _ in 0..count {
         let past = &pasts[below(pasts.len())];
         let pick = |server| {
-            let (choices, conditions) = (choices(past, server), [FIRST_FAULT, CONDITIONS.len()][below(2)]);
+            let choices = choices(past, server);
+            let conditions = [FIRST_FAULT, CONDITIONS.len()][below(2)];
             (choices[below(choices.len())].0, below(conditions))
         };
         variants(build(past, &(0..size).map(pick).collect::<Vec<_>>()), visit);

@@ -51,7 +51,8 @@ fn a_full_disk_is_an_outage_once_it_lags() {
 
 #[test]
 fn a_full_voter_with_a_forked_log_commits_nothing() {
-    let (mut ours, mut forked) = (log(2, 2, &["a", "b", "c"]), log(1, 3, &["a", "b", "c"]));
+    let mut ours = log(2, 2, &["a", "b", "c"]);
+    let mut forked = log(1, 3, &["a", "b", "c"]);
     ours["terms"] = json!([{ "term": 1, "index": 1 }, { "term": 2, "index": 2 }]);
     (forked["terms"], forked["applied"]) = (json!([{ "term": 1, "index": 1 }]), 3.into());
     let mut full = led("a", "b", "ok", &forked);
@@ -76,7 +77,8 @@ fn servers_join_a_leader_that_has_moved() {
 #[test]
 fn a_moved_voter_behind_the_snapshot_makes_no_majority() {
     let next = |snapshot: u64| {
-        let (mut newest, mut moved) = (stopped("a", 2, 9), stopped("b", 2, 5));
+        let mut newest = stopped("a", 2, 9);
+        let mut moved = stopped("b", 2, 5);
         newest["log"]["snapshot"] = snapshot.into();
         moved["address"] = "elsewhere:1".into();
         let cluster = json!({ "servers": [newest, moved], "moved_votes": "with_unmoved" });
@@ -94,7 +96,9 @@ fn a_start_warns_of_silent_members() {
         assert_eq!(start["loses"], json!([]));
         (start["silent"].take(), start["warning"].take())
     };
-    let (three, five, others) = (["a", "b", "c"], ["a", "b", "c", "d", "e"], ["b", "c", "d"]);
+    let three = ["a", "b", "c"];
+    let five = ["a", "b", "c", "d", "e"];
+    let others = ["b", "c", "d"];
     let warning = json!("writes that only a may have, if another disk was restored from a backup or an image");
     assert_eq!(start(&three, &three), (json!(["a"]), warning.clone()));
     assert_eq!(start(&five, &five), (json!(["a"]), warning.clone()));
@@ -322,7 +326,8 @@ fn follower_of_hung_leader_is_not_added() {
 
 #[test]
 fn overrun_survivor_has_newer_data() {
-    let (mut theirs, mut forced) = (log(5, 199, &["a", "b", "c"]), log(3, 35, &["a"]));
+    let mut theirs = log(5, 199, &["a", "b", "c"]);
+    let mut forced = log(3, 35, &["a"]);
     theirs["terms"] = json!([{ "term": 2, "index": 2 }, { "term": 4, "index": 19 }, { "term": 5, "index": 28 }]);
     let mut found = |applied: u64| {
         forced["applied"] = applied.into();
@@ -369,7 +374,8 @@ fn equal_copy_of_a_lone_voter_is_no_second_history() {
 #[test]
 fn one_way_link_beside_a_full_disk_is_no_proved_outage() {
     let same = log(1, 1, &["a", "b", "c"]);
-    let (mut cut, mut full) = (led("a", "c", "hung", &same), led("b", "c", "hung", &same));
+    let mut cut = led("a", "c", "hung", &same);
+    let mut full = led("b", "c", "hung", &same);
     (cut["ports"], full["full"]) = (json!({ "silent": ["c:1"] }), true.into());
     assert_eq!(advice(&[cut, full, led("c", "c", "ok", &same)])["state"], "unknown");
 }

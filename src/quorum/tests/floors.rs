@@ -20,7 +20,8 @@ fn check(world: &ModelWorld, lag: usize, starts: &mut usize) -> ModelVerdict {
         reading.log.applied = reading.log.floor.as_ref().map(|floor| floor.index);
     }
     let advice = advise(&cluster);
-    let (way, readable) = (&advice.force, world.with_data() & world.reachable() & !world.unread());
+    let way = &advice.force;
+    let readable = world.with_data() & world.reachable() & !world.unread();
     let Some(first) = way.hosts.first().map(|name| number(name)) else { return Ok(()) };
     let kept = if way.from_snapshot.is_some() {
         floor(first)

@@ -111,7 +111,8 @@ pub fn choice(world: &ModelWorld, name: &str, way: &QuorumWay, given_up: ServerB
 
 /// Checks one end of a way.
 pub fn outcome(before: &ModelWorld, after: &ModelWorld, way: &QuorumWay) -> ModelVerdict {
-    let (had, has_now) = (before.writers() & before.in_sight(), after.writers() & after.in_sight());
+    let had = before.writers() & before.in_sight();
+    let has_now = after.writers() & after.in_sight();
     let named = set(&way.loses) | set(&way.silent);
     let sides = has_now & !((before.silent | before.unread()) & named);
     require(sides.count_ones() <= had.count_ones().max(1), "two sides take writes")?;

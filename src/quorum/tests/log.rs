@@ -23,7 +23,8 @@ pub fn each(mut set: ServerBits) -> impl Iterator<Item = usize> {
 
 /// The servers of a set for which something holds.
 pub fn those(set: ServerBits, holds: impl Fn(usize) -> bool) -> ServerBits {
-    let (mut found, mut server) = (0, 0);
+    let mut found = 0;
+    let mut server = 0;
     while set >> server != 0 {
         found |= ServerBits::from(has(set, server) && holds(server)) << server;
         server += 1;

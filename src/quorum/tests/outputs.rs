@@ -53,7 +53,8 @@ pub fn facts(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerd
 }
 
 fn kinds(world: &ModelWorld, advice: &Advice) -> ModelVerdict {
-    let (are, seen) = (&advice.are, world.reachable() & !world.unread());
+    let are = &advice.are;
+    let seen = world.reachable() & !world.unread();
     let able = world.reachable() & !world.hung & !world.blocked & !world.full;
     for (found, truth, rule) in [
         (&are.outsiders, 1 << OUTSIDER, "`are.outsiders` is wrong"),
@@ -85,7 +86,8 @@ fn kinds(world: &ModelWorld, advice: &Advice) -> ModelVerdict {
 }
 
 fn leaders(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdict {
-    let (led, working) = (set(&advice.are.with_leader), set(&advice.are.working));
+    let led = set(&advice.are.with_leader);
+    let working = set(&advice.are.working);
     require(within(led, world.naming() & !lost), "a server without a leader is called led")?;
     require(within(working, led), "a server without a leader is called working")?;
     let leader = advice.leader.as_deref().map(number);
@@ -106,7 +108,9 @@ fn leaders(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdic
 }
 
 fn configuration(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdict {
-    let (are, led, copies) = (&advice.are, set(&advice.are.with_leader), world.shown() & !lost);
+    let are = &advice.are;
+    let led = set(&advice.are.with_leader);
+    let copies = world.shown() & !lost;
     let Some(newest) = advice.newest.as_deref().map(number) else {
         require(led != 0 || copies == 0, "no copy is called the newest")?;
         return require(advice.members.is_empty() && are.members.is_empty(), "there are members without a copy");
@@ -146,7 +150,8 @@ fn configuration(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> Model
 
 fn force(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdict {
     let QuorumWay { hosts, gives_up, refused, .. } = &advice.force;
-    let (survivors, kept) = (set(&advice.survivors), world.all & !lost);
+    let survivors = set(&advice.survivors);
+    let kept = world.all & !lost;
     require(hosts.is_empty() == refused.is_some(), "a force has hosts and a refusal, or neither")?;
     require(refused.is_some() || set(hosts) == survivors, "a force has other hosts than the survivors")?;
     require(survivors & set(&advice.lost) == 0, "a survivor is lost")?;

@@ -9,11 +9,13 @@ pub struct ModelPast {
 }
 
 pub fn pasts(size: usize) -> Vec<ModelPast> {
-    let (all, last): (ServerBits, ServerBits) = ((1 << size) - 1, 1 << (size - 1));
+    let all: ServerBits = (1 << size) - 1;
+    let last: ServerBits = 1 << (size - 1);
     let whole = ModelConfig::of(all);
     let begun = |config| ModelLog::found(config, None).grow(1, 2);
     let old = begun(whole);
-    let (stale, newest) = (old.grow(2, 3), old.grow(2, 4));
+    let stale = old.grow(2, 3);
+    let newest = old.grow(2, 4);
     let mut pasts = Vec::new();
     let mut add = |observers, logs: &[(ModelLog, ServerBits)]| pasts.push(ModelPast { observers, logs: logs.to_vec() });
 

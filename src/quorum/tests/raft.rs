@@ -89,7 +89,8 @@ impl ModelWorld {
 
     /// Overwrites the logs of a leader's members. One that has another leader stays, unless it knows this one, of a later term.
     pub fn lead(&mut self, leader: usize) {
-        let (log, led) = (self.log(leader), self.led());
+        let log = self.log(leader);
+        let led = self.led();
         for member in each(self.peers(leader)) {
             let is_taken = has(led, member) && self.leaders[member] != Some(leader);
             if !is_taken || self.lists(member, leader) && self.log(member).term < log.term {

@@ -46,7 +46,8 @@ fn distinct(worlds: impl Iterator<Item = ModelWorld>) -> Vec<ModelWorld> {
 /// Starts servers in every order, with any election between two starts, and waits.
 pub fn start_together(world: ModelWorld, servers: ServerBits) -> Vec<ModelWorld> {
     let mut states = vec![(world, servers & !world.up)];
-    let (mut ends, mut done) = (Vec::new(), 0);
+    let mut ends = Vec::new();
+    let mut done = 0;
     while let Some(&(world, left)) = states.get(done) {
         done += 1;
         if left == 0 {

@@ -106,7 +106,9 @@ impl SourceCode for Excerpt {
         let inner = self.text.read_span(span, before, after)?;
         let label = self.labels.iter().position(|label| label.offset() == inner.span().offset());
         let column = label.map_or(0, |n| self.columns[n]);
-        let (data, line, count) = (inner.data(), self.first + inner.line(), inner.line_count());
+        let data = inner.data();
+        let line = self.first + inner.line();
+        let count = inner.line_count();
         Ok(Box::new(MietteSpanContents::new_named(self.name.clone(), data, *inner.span(), line, column, count)))
     }
 }
@@ -127,7 +129,8 @@ pub(super) fn sentence(words: &str) -> String {
     if words.chars().count() <= WORDS {
         return harmless(words);
     }
-    let (head, tail) = (words.floor_char_boundary(LONG), words.ceil_char_boundary(words.len() - LONG));
+    let head = words.floor_char_boundary(LONG);
+    let tail = words.ceil_char_boundary(words.len() - LONG);
     harmless(&format!("{}…{}", &words[..head], &words[tail..]))
 }
 

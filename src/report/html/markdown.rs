@@ -211,7 +211,8 @@ impl Writer {
         while let Some(url) = bare_url(rest)
             && takes_links
         {
-            let (before, words) = (self.shown(&rest[..url.start]), self.shown(&rest[url.clone()]));
+            let before = self.shown(&rest[..url.start]);
+            let words = self.shown(&rest[url.clone()]);
             let link = self.link(&rest[url.clone()], &words).unwrap_or(words);
             self.add(html! { (before) (link) });
             rest = &rest[url.end..];

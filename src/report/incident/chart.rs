@@ -15,7 +15,8 @@ const LEAST: i64 = 4;
 pub(super) fn chart(view: &IncidentView) -> Markup {
     let millis = |event: &IncidentEvent| event.at.parse::<Timestamp>().map_or(0, Timestamp::as_millisecond);
     let Some((first, last)) = view.timeline.first().zip(view.timeline.last()) else { return html! {} };
-    let (start, length) = (millis(first), (millis(last) - millis(first)).max(1));
+    let start = millis(first);
+    let length = (millis(last) - millis(first)).max(1);
     // the last state gets a twentieth
     let x = |event: &IncidentEvent| (millis(event) - start) * (WIDTH - WIDTH / 20) / length;
     let mut rows: IndexMap<(bool, Option<&String>, &str), Vec<&IncidentEvent>> = IndexMap::new();

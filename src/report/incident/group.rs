@@ -106,7 +106,8 @@ impl Incident {
     /// The incident that has `anchor`, which is one of `all`.
     pub fn around(anchor: &IncidentEntry, mut all: Vec<IncidentEntry>) -> Self {
         // a diagnosis that has saved its hosts as an inventory links the two
-        let (mut here, mut known): (HashSet<String>, _) = (anchor.places().into_iter().collect(), 0);
+        let mut here: HashSet<String> = anchor.places().into_iter().collect();
+        let mut known = 0;
         while std::mem::replace(&mut known, here.len()) < here.len() {
             let linked =
                 all.iter().map(IncidentEntry::places).filter(|own| own.iter().any(|place| here.contains(place)));
@@ -115,7 +116,8 @@ impl Incident {
         }
         all.retain(|entry| entry == anchor || entry.places().iter().any(|place| here.contains(place)));
         all.sort_by_key(IncidentEntry::at);
-        let (mut incident, mut has_anchor) = (Self::default(), false);
+        let mut incident = Self::default();
+        let mut has_anchor = false;
         for entry in all {
             if incident.ends_before(&entry) {
                 if has_anchor {
@@ -195,7 +197,8 @@ impl Incident {
     }
 
     pub fn outages(&self) -> Vec<WriteOutage> {
-        let (mut open, mut all) = (Vec::<(&PastDiagnosis, WriteOutage)>::new(), Vec::new());
+        let mut open = Vec::<(&PastDiagnosis, WriteOutage)>::new();
+        let mut all = Vec::new();
         for entry in &self.entries {
             match entry {
                 IncidentEntry::Run(run) if run.has_succeeded() && !run.untouched => {
@@ -224,7 +227,8 @@ impl Incident {
                             let (_, outage) = open.remove(at);
                             // a reading may have found it down after that run
                             let over = outage.over.filter(|over| one.before.is_none_or(|down| down <= *over));
-                            let (by_run, last_found) = (over.is_some(), if over.is_none() { one.before } else { None });
+                            let by_run = over.is_some();
+                            let last_found = if over.is_none() { one.before } else { None };
                             all.push(WriteOutage { over: over.or(Some(one.at)), by_run, last_found, ..outage });
                         }
                         _ => {}

@@ -70,7 +70,9 @@ pub async fn load_among(
         }),
     };
     let Some(anchor) = anchor else { return Ok(None) };
-    let (incident, mut timeline, mut copies) = (Incident::around(&anchor, all), Vec::new(), Vec::new());
+    let incident = Incident::around(&anchor, all);
+    let mut timeline = Vec::new();
+    let mut copies = Vec::new();
     for entry in &incident.entries {
         match entry {
             IncidentEntry::Diagnosis(one) => timeline.push(diagnosed(one)),
@@ -114,7 +116,8 @@ fn view(
     timeline: Vec<IncidentEvent>,
     copies: Vec<IncidentCopy>,
 ) -> IncidentView {
-    let (mut services, mut healthy) = (IndexSet::new(), None);
+    let mut services = IndexSet::new();
+    let mut healthy = None;
     for entry in &incident.entries {
         if let IncidentEntry::Diagnosis(one) = entry {
             services.insert(service(&one.survey).to_owned());
@@ -165,7 +168,8 @@ fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
         what,
         more: Vec::new(),
     };
-    let (book, mut verb) = (&run.runbook, RunTakeover::RESUME);
+    let book = &run.runbook;
+    let mut verb = RunTakeover::RESUME;
     let mut own = line(run.opened, "run", "started", StatusMark::Start, format!("{} started {book}", run.operator));
     own.more = run.reason.iter().map(ToString::to_string).chain([format!("refloat report {}", run.run)]).collect();
     let later = events.iter().filter_map(|event| match &event.kind {

@@ -282,7 +282,9 @@ impl History {
             }
             EventKind::StepClosed { step, phase, outcome, .. } => {
                 if self.guarded.remove(step) && outcome.reason().is_none() {
-                    let (host, what, more) = (String::new(), "guards hold".to_owned(), Vec::new());
+                    let host = String::new();
+                    let what = "guards hold".to_owned();
+                    let more = Vec::new();
                     let view = EventView {
                         at: event.at,
                         mark: StatusMark::Good,
@@ -478,7 +480,8 @@ fn entry_lines(same: &[&Entry], look: TerminalStyle) -> Vec<String> {
     let hosts = escape(&host_list(same.iter().map(|entry| &entry.view.host), LIST.min(look.width / 2)));
     let gap = if hosts.is_empty() { "" } else { "  " };
     let what = escape(&common(&|entry| entry.view.what.clone()));
-    let (symbol, room) = (look.symbol(view.mark), look.width.saturating_sub(7));
+    let symbol = look.symbol(view.mark);
+    let room = look.width.saturating_sub(7);
     let mut more = escape_lines(&common(&|entry| entry.view.more.join("\n")));
     let mut lines = Vec::new();
     if work.is_some() {

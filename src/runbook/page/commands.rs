@@ -39,7 +39,8 @@ impl Commands {
             return None;
         }
         let language = info.split([' ', '{', ',', ':']).next().unwrap_or_default().to_ascii_lowercase();
-        let (is_shell, is_terminal) = (SHELLS.contains(&&*language), TERMINALS.contains(&&*language));
+        let is_shell = SHELLS.contains(&&*language);
+        let is_terminal = TERMINALS.contains(&&*language);
         let is_text = matches!(&*language, "text" | "txt" | "plain" | "plaintext" | "none");
         if !(is_shell || is_terminal || is_text || language.is_empty()) {
             return None;
@@ -165,7 +166,9 @@ fn without_output(code: &str) -> String {
     if code.starts_with("#!") || code.contains("<<") || has_word(code, "esac") {
         return code.to_owned();
     }
-    let (mut lines, mut is_output, mut open) = (Vec::new(), false, String::new());
+    let mut lines = Vec::new();
+    let mut is_output = false;
+    let mut open = String::new();
     for line in code.lines() {
         if open.is_empty() && !line.is_empty() {
             let begins = line.starts_with(|first: char| first.is_uppercase() || first.is_ascii_digit());
@@ -198,7 +201,8 @@ fn is_settings(code: &str) -> bool {
 }
 
 fn without_prompts(session: &[SessionLine<'_>]) -> String {
-    let (mut lines, mut last) = (Vec::new(), "");
+    let mut lines = Vec::new();
+    let mut last = "";
     for line in session {
         match *line {
             SessionLine::Typed { prompt, command } => {

@@ -22,7 +22,9 @@ pub(super) fn split(Outline { front_matter, asides, mut sections }: Outline) -> 
     head.owner = head.take_setting(&["owner", "team", "owner_slack"]);
     let mut about = Vec::from_iter(head.take_setting(&["description", "summary"]));
     head.asides.extend(asides);
-    let (mut kept, mut explained, mut contents) = (Vec::new(), Vec::new(), Vec::new());
+    let mut kept = Vec::new();
+    let mut explained = Vec::new();
+    let mut contents = Vec::new();
     for family in families(&sections) {
         let is_prose = family.iter().flat_map(|section| &section.blocks).all(|block| !block.is_typed());
         match family[0].name().as_str() {
@@ -128,7 +130,8 @@ fn take_intro(sections: &mut [Section]) -> Option<String> {
         paragraphs.len()
     };
     let (intro, rest) = paragraphs.split_at(paragraphs.iter().take(most).take_while(is_plain).count());
-    let (intro, rest) = (intro.join("\n\n"), rest.join("\n\n"));
+    let intro = intro.join("\n\n");
+    let rest = rest.join("\n\n");
     *prose = rest;
     blocks.retain(|block| block.prose() != Some(""));
     Some(intro).filter(|intro| !intro.is_empty())

@@ -14,7 +14,9 @@ static PRE: LazyLock<Regex> = LazyLock::new(|| {
 static CODE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(?i)</?code(?:\s[^>]*)?>").expect("a valid pattern"));
 
 pub(super) fn as_markdown(page: &str) -> String {
-    let (mut markdown, mut rest, mut is_fenced) = (String::new(), page, false);
+    let mut markdown = String::new();
+    let mut rest = page;
+    let mut is_fenced = false;
     // without an end, each `<pre>` would search the rest of the page
     let mut may_end = true;
     while let Some(line) = rest.split_inclusive('\n').next() {

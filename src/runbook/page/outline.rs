@@ -61,7 +61,8 @@ impl Section {
         let typed = self.blocks.iter().filter_map(Block::commands).filter(|commands| !commands.is_in_sentence);
         let lines: Vec<String> =
             typed.flat_map(|commands| commands.script.lines().map(str::to_owned)).take(NEAR).collect();
-        let (explains, mut seen) = (self.explains(), IndexSet::new());
+        let explains = self.explains();
+        let mut seen = IndexSet::new();
         self.blocks.retain(|block| match block.commands() {
             Some(Commands { script, is_in_sentence: true, .. }) => {
                 !explains && !lines.iter().any(|line| line.starts_with(script)) && seen.insert(script.clone())
@@ -97,9 +98,11 @@ pub(super) fn read(page: &str) -> Outline {
     let (front_matter, body) = front_matter(page);
     let mut cutter = Cutter { page: body, sections: vec![Section::default()], ..Cutter::default() };
     let mut events = Parser::new_ext(body, Options::ENABLE_TABLES).into_offset_iter().peekable();
-    let (mut depth, mut opens_text) = (0_usize, false);
+    let mut depth = 0_usize;
+    let mut opens_text = false;
     // the level of a heading that forbids all commands below it, and whether a paragraph forbids those that follow it
-    let (mut banned_below, mut bans_next) = (None, false);
+    let mut banned_below = None;
+    let mut bans_next = false;
     while let Some((event, range)) = events.next() {
         let is_first = std::mem::replace(&mut opens_text, matches!(event, Event::Start(Tag::Paragraph | Tag::Item)));
         let is_alone = is_first && matches!(events.peek(), Some((Event::End(TagEnd::Paragraph | TagEnd::Item), _)));

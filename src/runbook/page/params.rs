@@ -155,7 +155,8 @@ pub(super) fn assignments(script: &str) -> impl Iterator<Item = (&str, Option<&s
 
 /// Writes a text as a template, with what `insert` gives in the place of a placeholder.
 fn template(text: &str, all: &[Placeholder<'_>], insert: impl Fn(&Placeholder<'_>) -> Option<String>) -> String {
-    let (mut template, mut at) = (String::new(), 0);
+    let mut template = String::new();
+    let mut at = 0;
     for (found, value) in all.iter().filter_map(|found| Some((found, insert(found)?))) {
         template.extend([literal(&text[at..found.range.start], true), value]);
         at = found.range.end;
@@ -183,7 +184,8 @@ fn names(found: &Placeholder<'_>, text: &str) -> (String, String) {
 pub(super) fn literal(text: &str, before_value: bool) -> String {
     static SIGNS: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"[\\{]+").expect("a valid pattern"));
     let escape = |found: &Captures<'_>| {
-        let (signs, touches) = (&found[0], before_value && found.get_match().end() == text.len());
+        let signs = &found[0];
+        let touches = before_value && found.get_match().end() == text.len();
         match signs {
             "{{" if !touches => "\\{{".to_owned(),
             // there is no escape for a backslash before braces, or for three braces
@@ -244,7 +246,8 @@ fn variables(line: &str) -> impl Iterator<Item = Placeholder<'_>> {
     static NAME: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"\$(?:\{([A-Za-z][A-Za-z0-9_]+)\}|([A-Za-z][A-Za-z0-9_]+))").expect("a valid pattern")
     });
-    let (mut counted, mut is_quoted) = (0, false);
+    let mut counted = 0;
+    let mut is_quoted = false;
     let is_whole = move |found: &Placeholder<'_>| {
         line[..found.range.end].ends_with('}') || !line[found.range.end..].starts_with(char::is_alphanumeric)
     };

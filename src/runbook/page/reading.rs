@@ -189,7 +189,8 @@ fn has_option(args: &[&str], short: &str, long: &str) -> bool {
 }
 
 fn has_reading_verb(args: &[&str], verbs: &str) -> bool {
-    let (mut words, mut rest) = (Vec::new(), args.iter());
+    let mut words = Vec::new();
+    let mut rest = args.iter();
     while let Some(arg) = rest.next() {
         if is_among(WITH_VALUE, arg) {
             rest.next();
@@ -261,7 +262,8 @@ fn only_gets(args: &[&str]) -> bool {
 
 /// Whether psql or mysql gets queries and no other script.
 fn only_selects(args: &[&str]) -> bool {
-    let (mut rest, mut has_query) = (args, false);
+    let mut rest = args;
+    let mut has_query = false;
     loop {
         rest = match rest {
             [] => return has_query,

@@ -12,7 +12,8 @@ pub(super) fn as_markdown(page: &str) -> String {
     let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
     let settings: Vec<&str> = lines.iter().map_while(|line| setting(line)).collect();
     let mut out = if settings.is_empty() { Vec::new() } else { vec![format!("---\n{}\n---", settings.join("\n"))] };
-    let (mut rest, mut styles) = (&lines[settings.len()..], IndexSet::new());
+    let mut rest = &lines[settings.len()..];
+    let mut styles = IndexSet::new();
     while let [line, later @ ..] = rest {
         if let Some((title, style, after)) = heading(rest) {
             out.push(format!("\n{} {}", "#".repeat(styles.insert_full(style).0.min(5) + 1), inline(title.trim())));

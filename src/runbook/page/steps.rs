@@ -129,7 +129,8 @@ impl Maker<'_, '_> {
             is_sequence: above.is_sequence || is_procedure,
             is_choice: above.is_choice || has_word(&section.words, CHOICES),
         };
-        let (id, title) = (self.ids.of(&section.words), section.title.clone());
+        let id = self.ids.of(&section.words);
+        let title = section.title.clone();
         let mut members = self.steps(&section.blocks, order);
         if let Some(only) = members.pop_if(|_| below.is_empty()) {
             if members.is_empty() {
@@ -148,7 +149,9 @@ impl Maker<'_, '_> {
 
     /// The steps of the blocks below one heading. Only questions have their ids yet.
     fn steps(&mut self, blocks: &[Block], mut order: Order) -> Vec<Step> {
-        let (mut steps, mut lead, mut why) = (Vec::<Step>::new(), "", None);
+        let mut steps = Vec::<Step>::new();
+        let mut lead = "";
+        let mut why = None;
         let step = |body| Step { id: String::new(), title: String::new(), body };
         for (n, block) in blocks.iter().enumerate() {
             match block {

@@ -171,7 +171,8 @@ fn scalar(value: &str) -> String {
 
 /// Prose with its long lines broken at spaces. Tables and code stay as they are.
 fn wrapped(prose: &str, width: usize) -> String {
-    let (mut text, mut in_code) = (String::new(), false);
+    let mut text = String::new();
+    let mut in_code = false;
     for line in prose.lines() {
         in_code ^= fence(line);
         let words = line.trim_start_matches(' ');
@@ -186,7 +187,8 @@ fn wrapped(prose: &str, width: usize) -> String {
             continue;
         }
         text.push_str(indent);
-        let (mut column, mut in_span) = (indent.len(), false);
+        let mut column = indent.len();
+        let mut in_span = false;
         // a span of code is one word
         let is_gap = |c: char| {
             in_span ^= c == '`';

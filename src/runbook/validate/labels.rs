@@ -124,7 +124,9 @@ impl Foreign {
 
     /// The errors of a template.
     pub(super) fn misuses(&self, template: &CompiledText, locate: impl Fn(Range<usize>) -> Span) -> Vec<Diagnostic> {
-        let (source, context, references) = (template.source(), template.context(), template.references());
+        let source = template.source();
+        let context = template.context();
+        let references = template.references();
         if !references.iter().any(|reference| self.is_read_by(reference)) {
             return Vec::new();
         }
@@ -151,7 +153,8 @@ impl Foreign {
         if self.env.is_empty() && !self.is_in(script) {
             return Vec::new();
         }
-        let (source, references) = (script.source().as_str(), script.references());
+        let source = script.source().as_str();
+        let references = script.references();
         let is_foreign = |at: Range<usize>| {
             references.iter().any(|reference| at.contains(&reference.range.start) && self.is_read_by(reference))
         };
@@ -160,7 +163,8 @@ impl Foreign {
             .filter(|captures| captures.get(2).is_some_and(|at| is_foreign(at.range())))
             .collect();
         let misuse = |read: Captures<'_>| {
-            let (at, name) = (read.get(0)?.range(), &read[1]);
+            let at = read.get(0)?.range();
+            let name = &read[1];
             let before = &source[..at.start];
             let kind =
                 if before.matches('"').count() % 2 == 0 { InsertionKind::ShellWord } else { InsertionKind::Other };

@@ -207,8 +207,8 @@ impl Lints<'_> {
         else {
             return;
         };
-        let (first, here) =
-            (&first.id.value, if step.restarts_service() { "remove `undo: none`" } else { "write `undo: again`" });
+        let first = &first.id.value;
+        let here = if step.restarts_service() { "remove `undo: none`" } else { "write `undo: again`" };
         self.diags
             .warning("undo-unread", step.id.span, format!("undoing `{}` may not repeat this step", other.id.value))
             .label(format!("repeated only where `{first}` has changed something"))

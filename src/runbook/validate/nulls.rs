@@ -55,7 +55,8 @@ struct Nulls<'a> {
 impl Nulls<'_> {
     fn steps(&mut self, steps: &[Step]) {
         for step in steps {
-            let (outer, done) = (self.whens.len(), self.done.len());
+            let outer = self.whens.len();
+            let done = self.done.len();
             self.done.extend((!step.done_when.is_empty()).then(|| step.id.value.clone()));
             self.whens.extend(step.when.iter().map(|when| when.source().value.clone()));
             let on = self.on.len();

@@ -15,7 +15,8 @@ impl Check<'_> {
         self.texts.check(text, &self.known, &NameScope::once());
         let inside = text.source().trim().trim_start_matches("{{").trim_end_matches("}}").trim();
         for param in setting.params().into_iter().filter_map(|name| self.known.runbook().params.get(name)) {
-            let (name, kind) = (&param.name.value, param.limits.kind);
+            let name = &param.name.value;
+            let kind = param.limits.kind;
             let (types, help) = types(*measure);
             let is_whole = inside.strip_prefix("params.") == Some(name);
             if kind.value == ValueType::Secret || (is_whole && !types.contains(&kind.value)) {

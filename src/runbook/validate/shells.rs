@@ -177,7 +177,9 @@ impl Check<'_> {
         let env = &command.step.surroundings.env;
         let has_editor = env.keys().any(|name| name.ends_with("EDITOR") || name == "VISUAL");
         for stall in command.script.stalls() {
-            let (at, line, instead) = (self.place(command, &stall.range), command.line(&stall.range), stall.instead);
+            let at = self.place(command, &stall.range);
+            let line = command.line(&stall.range);
+            let instead = stall.instead;
             match stall.kind {
                 StallKind::Prompt if command.has_stdin => {}
                 StallKind::Editor if has_editor => {}

@@ -20,7 +20,8 @@ fn all(risk: &str, head: &str, steps: &str, severity: Severity) -> Vec<String> {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("inventory.yaml");
     std::fs::write(&path, INVENTORY).expect("written");
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let inventory = Inventory::load(&[path], &mut sources, &diags).expect("an inventory");
     let yaml = format!("runbook: a/b\nrisk: {risk}\n{head}steps:\n{steps}");
     let source = sources.add("runbook", yaml);

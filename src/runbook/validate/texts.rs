@@ -106,11 +106,13 @@ impl<'a> Texts<'a> {
     fn segments(&self, text: &dyn AnyText, known: &Known<'_>) {
         let source = text.source();
         for reference in text.references().iter().filter(|reference| values::has_slash(reference, known)) {
-            let (before, after) = (source.get(..reference.range.start), source.get(reference.range.end..));
+            let before = source.get(..reference.range.start);
+            let after = source.get(reference.range.end..);
             let before = before.and_then(|before| before.trim_end().strip_suffix("{{"));
             let is_in_path = |before: &str| before.replacen("://", "", 1).contains('/') && !before.contains(['?', '#']);
             if before.is_some_and(is_in_path) && after.is_some_and(|after| after.trim_start().starts_with("}}")) {
-                let (at, name) = (self.locate(source, reference.range.clone()), reference.dotted());
+                let at = self.locate(source, reference.range.clone());
+                let name = reference.dotted();
                 self.diags
                     .warning("slash-encoded", at, format!("a `/` in `{name}` is sent as `%2F`"))
                     .help(format!("write `url_path({name})` to keep it, or `url({name})` if that is meant"));
@@ -248,7 +250,8 @@ impl<'a> Texts<'a> {
         let blocks: Vec<_> = if may_have { BLOCK.find_iter(text).collect() } else { Vec::new() };
         let ours = blocks.iter().find(|block| block.as_str().ends_with("%}") && OURS.is_match(block.as_str()));
         let Some(block) = ours.or(blocks.first()) else { return };
-        let (at, message) = (locate(block.range()), "this block of Jinja would reach the host as text");
+        let at = locate(block.range());
+        let message = "this block of Jinja would reach the host as text";
         let help = "write `{{#if …}} … {{else}} … {{/if}}`, `{{#each …}} … {{/each}}` or `{{! a comment }}`";
         match ours {
             Some(_) => self.diags.push_slip(Diagnostic::error("jinja-block", at, message).help(help)),

@@ -11,7 +11,8 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
         // a guard stops the run for that host
         let mut unguarded = later.take_while(|later| later.own_guards().is_empty());
         if let Some(change) = unguarded.find(|later| later.is_irreversible() && !chooses(runbook, later)) {
-            let (first, then) = (&step.id.value, &change.id.value);
+            let first = &step.id.value;
+            let then = &change.id.value;
             diags
                 .warning(
                     "tolerated-then-lost",
@@ -26,7 +27,8 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
 
 fn share_hosts(one: &Step, other: &Step) -> bool {
     let names = |step: &Step| step.hosts.as_ref().map(Selector::names).unwrap_or_default();
-    let (ones, others) = (names(one), names(other));
+    let ones = names(one);
+    let others = names(other);
     ones.iter()
         .any(|one| others.iter().any(|other| one.value == other.value || one.value == "all" || other.value == "all"))
 }

@@ -145,7 +145,8 @@ pub(super) fn parsed_instead(error: &EvalError, known: &Known<'_>) -> Option<Str
 /// Suggests a fix for a reference to output that still has its final newline.
 pub(super) fn without_newline(reference: &Reference, known: &Known<'_>) -> Option<String> {
     let ["outputs", step, name] = path(reference)[..] else { return None };
-    let (step, written) = (known.runbook().step(step)?, reference.dotted());
+    let step = known.runbook().step(step)?;
+    let written = reference.dotted();
     let named = step.outputs.get(name).or_else(|| gathered(step, name)?.value.as_ref());
     let is_run = step.body.key() == "run";
     match (name, named.map(Expr::source).map(|source| source.trim())) {

@@ -145,7 +145,8 @@ mod tests {
 
     #[test]
     fn verification_counts_only_beside_its_address() {
-        let (unverified, other) = (json!({ "email": "boss@a" }), json!({ "email": "eve@a", "email_verified": true }));
+        let unverified = json!({ "email": "boss@a" });
+        let other = json!({ "email": "eve@a", "email_verified": true });
         assert_eq!(IdentityClaims(vec![unverified.clone(), other]).name("email").unwrap(), "eve@a");
         assert!(IdentityClaims(vec![unverified, json!({ "email_verified": true })]).name("email").is_err());
     }

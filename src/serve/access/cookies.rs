@@ -55,7 +55,9 @@ impl Cookies {
 impl Cookie {
     /// The header that sets it. `Lax`, because people arrive by links in notifications, and from the provider.
     pub fn set(&self, value: &str, lasts: Duration) -> [(HeaderName, String); 1] {
-        let (name, seconds, secure) = (&self.name, lasts.as_secs(), if self.secure { "; Secure" } else { "" });
+        let name = &self.name;
+        let seconds = lasts.as_secs();
+        let secure = if self.secure { "; Secure" } else { "" };
         [(SET_COOKIE, format!("{name}={value}; Path={}; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}", self.path))]
     }
 }

@@ -57,7 +57,8 @@ pub async fn guard(
     accept_grafana(&mut parts);
     let admitted = admit(&access, peer, &mut parts, body).instrument(span.clone()).await;
     let caller = parts.extensions.get::<Caller>().map(|caller| caller.name.clone());
-    let (route, revoked) = (parts.uri.path().to_owned(), revoked(Arc::clone(&access), &parts));
+    let route = parts.uri.path().to_owned();
+    let revoked = revoked(Arc::clone(&access), &parts);
     let handle = |parts, body: Bytes| next.run(Request::from_parts(parts, body.into())).instrument(span.clone());
     let response = match admitted {
         Err(problem) => refusal(&parts, &problem),
@@ -67,7 +68,8 @@ pub async fn guard(
             task::spawn(handle(parts, body)).await.unwrap_or_else(|_| StatusCode::INTERNAL_SERVER_ERROR.into_response())
         }
     };
-    let (status, millis) = (response.status().as_u16(), millis(started.elapsed()));
+    let status = response.status().as_u16();
+    let millis = millis(started.elapsed());
     span.in_scope(|| info!(status, millis, caller = caller, "answered"));
     finish(&access, access.site.mount.apply(&route, response).await, revoked)
 }
@@ -97,7 +99,8 @@ fn accept_grafana(parts: &mut Parts) {
 /// Resolves when a reload revokes the request's login or changes its roles.
 fn revoked(access: Arc<AccessState>, parts: &Parts) -> impl Future<Output = ()> + Send + use<> {
     let known = parts.extensions.get::<Visitor>().cloned().zip(parts.extensions.get::<Caller>().cloned());
-    let (headers, mut reloads) = (parts.headers.clone(), access.site.logins.subscribe());
+    let headers = parts.headers.clone();
+    let mut reloads = access.site.logins.subscribe();
     async move {
         let Some((visitor, before)) = known else { return std::future::pending().await };
         while reloads.changed().await.is_ok()

@@ -58,7 +58,8 @@ impl SiteListener {
         let access = Arc::new(AccessState::new(site, journal, stopping));
         let guard = middleware::from_fn_with_state(Arc::clone(&access), guard::guard);
         let routes = routes.merge(login::routes(&access)).layer(guard);
-        let (mut tasks, mut open) = (JoinSet::<()>::new(), HashMap::<Id, IpAddr>::new());
+        let mut tasks = JoinSet::<()>::new();
+        let mut open = HashMap::<Id, IpAddr>::new();
         // axum's `accept` outlasts errors, such as too many open files
         while let Some((stream, peer)) =
             access.stopping.run_until_cancelled(axum::serve::Listener::accept(&mut socket)).await
@@ -66,7 +67,8 @@ impl SiteListener {
             while let Some(ended) = tasks.try_join_next_with_id() {
                 open.remove(&ended.map_or_else(|panic| panic.id(), |(id, ())| id));
             }
-            let (peer, most) = (peer.ip().to_canonical(), access.site.limits.connections());
+            let peer = peer.ip().to_canonical();
+            let most = access.site.limits.connections();
             let address = network::subscriber(peer);
             let own = open.values().filter(|other| **other == address).count();
             if open.len() < most && (own < most.div_ceil(2) || access.site.is_proxy(peer)) {
@@ -92,7 +94,8 @@ async fn connect(access: Arc<AccessState>, routes: Router, stream: TcpStream, pe
 }
 
 async fn answer(access: &AccessState, routes: Router, stream: Box<dyn ByteStream>, peer: PeerAddress) {
-    let (routes, mount) = (TowerToHyperService::new(routes), access.site.mount.clone());
+    let routes = TowerToHyperService::new(routes);
+    let mount = access.site.mount.clone();
     let service = service_fn(move |mut request: hyper::Request<Incoming>| {
         if let Some(route) = mount.strip(request.uri()) {
             *request.uri_mut() = route;

@@ -93,7 +93,8 @@ async fn by_password(
         let expired = forbidden("this form has expired, or cookies are off; try again");
         return form(&access, &visitor, &fields, Some(&expired));
     }
-    let (people, name) = (access.site.people(), fields.name.trim());
+    let people = access.site.people();
+    let name = fields.name.trim();
     let claimed = if people.users.contains_key(name) { name } else { STRANGER };
     log_in(&access, &visitor, &fields, claimed, people.check_password(name, fields.password.clone())).await
 }

@@ -77,7 +77,8 @@ impl MountPath {
 
     /// maud escapes every quote in text and in values, so a bare one after `=` always begins an attribute's value.
     fn in_html(&self, html: &[u8], quote: &str) -> Bytes {
-        let (html, start) = (String::from_utf8_lossy(html), format!("={quote}/"));
+        let html = String::from_utf8_lossy(html);
+        let start = format!("={quote}/");
         let mut mounted = String::with_capacity(html.len());
         for piece in html.split_inclusive(&start) {
             let name = piece.strip_suffix(&start).and_then(|before| before.rsplit_once(' '));

@@ -72,7 +72,8 @@ impl LoginAttempt {
     /// None if the state is not this browser's.
     pub fn resume(browser: &str, state: &str) -> Option<Self> {
         let mut parts = state.split('.');
-        let (salt, next) = (parts.next()?, URL_SAFE_NO_PAD.decode(parts.next()?).ok()?);
+        let salt = parts.next()?;
+        let next = URL_SAFE_NO_PAD.decode(parts.next()?).ok()?;
         let attempt = Self::derive(browser, salt, &String::from_utf8(next).ok()?);
         secrets::same(&attempt.state, state).then_some(attempt)
     }
@@ -156,7 +157,8 @@ impl OidcProvider {
     /// Asks userinfo for claims that the ID token lacks. If that fails, the user has fewer groups at worst.
     async fn person(&self, token: Value, userinfo: Option<&str>, access_token: &str) -> Result<UserLogin, OidcError> {
         let (name_claim, groups_claim) = claim_names(&self.settings);
-        let (mut claims, mut failure) = (IdentityClaims(vec![token]), None);
+        let mut claims = IdentityClaims(vec![token]);
+        let mut failure = None;
         if let Some(url) = userinfo
             && (claims.name(name_claim).is_err() || claims.groups(groups_claim).is_none())
         {
@@ -200,7 +202,8 @@ impl OidcProvider {
             .append_pair("code", code)
             .append_pair("redirect_uri", &format!("{own_url}{CALLBACK}"))
             .append_pair("code_verifier", &attempt.verifier);
-        let (client, methods) = (&self.settings.client_id, discovery.token_endpoint_auth_methods_supported.as_ref());
+        let client = &self.settings.client_id;
+        let methods = discovery.token_endpoint_auth_methods_supported.as_ref();
         match self.secret()? {
             Some(secret) if methods.is_none_or(|all| all.iter().any(|method| method == "client_secret_basic")) => {
                 let encode = |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();

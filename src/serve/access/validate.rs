@@ -122,7 +122,8 @@ fn logins(settings: &ServeSettings, diags: &Diagnostics) {
     }
     let mut seen = HashMap::new();
     for (name, token) in settings.tokens.iter().flatten() {
-        let (span, help) = (token.sha256.span, "make a token with `refloat serve token NAME`");
+        let span = token.sha256.span;
+        let help = "make a token with `refloat serve token NAME`";
         match token.sha256.value.parse::<Digest>().map(|digest| (digest, seen.insert(digest, name))) {
             Err(_) => wrong(span, "expected 64 hexadecimal digits", help, diags),
             Ok((_, Some(other))) => wrong(span, &format!("`{other}` has the same token"), help, diags),
@@ -153,7 +154,8 @@ fn roles(settings: &ServeSettings, diags: &Diagnostics) {
     let all_are_known = settings.oidc.is_none();
     for rule in settings.roles.iter().flatten() {
         let AccessRule { users, groups, may, .. } = &rule.value;
-        let (users, groups) = (each(users.as_ref()), each(groups.as_ref()));
+        let users = each(users.as_ref());
+        let groups = each(groups.as_ref());
         if users.is_empty() && groups.is_empty() {
             wrong(rule.span, "this rule names nobody", "add `users` or `groups`", diags);
         } else if may.is_empty() {

@@ -70,7 +70,8 @@ pub fn message(group: &[&RunbookAlert], url: &str, now: Timestamp) -> Message {
     }
     let topic = |verdict: AlertVerdict| if verdict.has_params() { Topic::Degraded } else { Topic::Invalid };
     let topics: IndexSet<Topic> = group.iter().filter_map(|alert| alert.verdict).map(topic).collect();
-    let (key, at) = (format!("refloat-alert-{}", first.id), clock::Timestamp(now.as_millisecond()));
+    let key = format!("refloat-alert-{}", first.id);
+    let at = clock::Timestamp(now.as_millisecond());
     Message {
         runbooks: vec![first.runbook.clone()],
         about: MessageScope::inventory(Some(&first.inventory)),

@@ -289,8 +289,8 @@ pub(super) mod tests {
 
     #[test]
     fn ended_alert_begins_without_findings() {
-        let (mut first, new) =
-            (looked(record("a", "a/b", "prod", 0), AlertVerdict::Absent), record("a", "a/b", "prod", 2));
+        let mut first = looked(record("a", "a/b", "prod", 0), AlertVerdict::Absent);
+        let new = record("a", "a/b", "prod", 2);
         assert_eq!(first.clone().at(minute(299)).alert.state, AlertState::Firing);
         assert_eq!(first.clone().at(minute(300)).alert.state, AlertState::Expired);
         first.end(AlertState::Resolved, minute(1));

@@ -69,7 +69,8 @@ pub async fn page(call: ApiCall, query: EventQuery) -> Result<EventPage, HttpPro
     let mut follower = app.journal.follow(&run.run, query.after + 1);
     let first = app.stopping.run_until_cancelled(tokio::time::timeout(WAIT, follower.next())).await;
     let Some(Ok(first)) = first else { return Ok(page) };
-    let (mut next, mut bytes) = (first.map_err(problem)?, 0);
+    let mut next = first.map_err(problem)?;
+    let mut bytes = 0;
     while let Some(event) = next
         && bytes < PAGE_BYTES
     {

@@ -43,7 +43,8 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, HttpProblem> {
     let running =
         app.runs(caller, ListFilter { states: vec![ListedRun::RUNNING.to_owned()], ..ListFilter::default() }).await?;
     let runs = app.runs(caller, ListFilter::real_runs()).await?;
-    let (settlements, mut gauges) = (app.settlements(&runs).await?, Gauges::default());
+    let settlements = app.settlements(&runs).await?;
+    let mut gauges = Gauges::default();
     for row in &board.rows {
         gauges.readiness(&row.runbook, &row.inventory, row.last.as_ref(), board.at);
         gauges.runs(&row.runbook, &row.inventory, &[], &settlements);

@@ -29,7 +29,8 @@ pub fn document(routes: &[ApiRoute]) -> Value {
     // a field with a default is optional in a request, and always present in a response
     let mut inputs = settings.clone().with(|settings| settings.inline_subschemas = true).into_generator();
     let mut outputs = settings.for_serialize().into_generator();
-    let (mut paths, mut responses) = (json!({}), json!({}));
+    let mut paths = json!({});
+    let mut responses = json!({});
     for route in routes {
         paths[route.path][route.method.as_str().to_lowercase()] = operation(route, &mut inputs, &mut outputs);
     }

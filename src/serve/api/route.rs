@@ -146,7 +146,8 @@ async fn respond(app: Arc<App>, handler: Handler, request: Request) -> Result<Re
     let (mut parts, body) = request.into_parts();
     let caller = parts.extensions.remove::<Caller>();
     let caller = caller.ok_or_else(|| HttpProblem::new(StatusCode::UNAUTHORIZED, "this route needs a token"))?;
-    let (uri, mount) = (parts.uri.clone(), parts.extensions.remove::<MountPath>().unwrap_or_default());
+    let uri = parts.uri.clone();
+    let mount = parts.extensions.remove::<MountPath>().unwrap_or_default();
     if uri.to_string().contains("%00") {
         return Err(HttpProblem::invalid("the URL contains NUL"));
     }

@@ -90,7 +90,8 @@ pub struct RunPage {
 }
 
 pub async fn list(call: ApiCall, query: RunQuery) -> Result<RunPage, HttpProblem> {
-    let (ApiCall { app, caller, .. }, limit) = (call, query.limit.get()?);
+    let ApiCall { app, caller, .. } = call;
+    let limit = query.limit.get()?;
     let filter = ListFilter { limit: Some(limit + 1), ..query.filter.resolve()? };
     let on = query.inventory.as_deref();
     let mut runs =

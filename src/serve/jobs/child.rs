@@ -102,7 +102,8 @@ impl JobLauncher {
     /// The command line. A value is joined to its option, and a file follows `--`, so no text becomes an option.
     pub(super) async fn arguments(&self, record: &Record, stage: &Stage) -> Result<Vec<OsString>, HttpProblem> {
         let mut options: Vec<String> = Vec::new();
-        let (job, label) = (&record.job, record.job.label());
+        let job = &record.job;
+        let label = record.job.label();
         let (verb, operands): (&str, Vec<PathBuf>) = match &job.work {
             // an undo asks again, and duties that are done stay so
             JobWork::Undo { run, reason, .. } => {
@@ -219,8 +220,8 @@ impl JobLauncher {
     ) -> Result<T, HttpProblem> {
         let failed = |error: io::Error| HttpProblem::unavailable(format!("cannot run its process: {error}"));
         let mut child = self.command(arguments, "refloat serve", &assignment).spawn().map_err(failed)?;
-        let (_lifeline, errors) =
-            (child.stdin.take(), task::spawn_owned(errors(child.stderr.take(), assignment.label)));
+        let _lifeline = child.stdin.take();
+        let errors = task::spawn_owned(errors(child.stderr.take(), assignment.label));
         let late = |_| HttpProblem::unavailable(format!("it took more than {}", Dur(limit)));
         let output = timeout(limit, child.wait_with_output()).await.map_err(late)?.map_err(failed)?;
         let status = output.status;
@@ -251,9 +252,11 @@ impl JobLauncher {
         progress: Progress,
         detach: impl Future<Output = ()>,
     ) -> io::Result<End> {
-        let (job, Progress { sessions, finished, .. }) = (&record.job, progress);
+        let job = &record.job;
+        let Progress { sessions, finished, .. } = progress;
         let plan = if let JobWork::Run { plan, .. } = &job.work { Some(plan.clone()) } else { None };
-        let (diagnosis, server) = (matches!(job.work, JobWork::Diagnose { .. }), self.server(&job.work).await);
+        let diagnosis = matches!(job.work, JobWork::Diagnose { .. });
+        let server = self.server(&job.work).await;
         let channels = if matches!(job.work.lane(), Lane::Checks | Lane::Diagnoses) {
             self.channels.current().map(|all| all.hand_over())
         } else {
@@ -275,7 +278,8 @@ impl JobLauncher {
             },
         };
         let mut child = self.command(arguments, &job.by, &assignment).stdout(Stdio::null()).spawn()?;
-        let (lifeline, stderr) = (child.stdin.take(), child.stderr.take());
+        let lifeline = child.stdin.take();
+        let stderr = child.stderr.take();
         let errors = task::spawn(errors(stderr, job.label()));
         tokio::select! {
             _ = child.wait() => {}
@@ -292,7 +296,8 @@ impl JobLauncher {
 
 /// Logs the errors of a process. Returns the first, with the first line of each as its sentence.
 async fn errors(stderr: Option<tokio::process::ChildStderr>, label: String) -> Option<Reason<String>> {
-    let (mut lines, mut errors) = (BufReader::new(stderr?).split(b'\n'), Vec::new());
+    let mut lines = BufReader::new(stderr?).split(b'\n');
+    let mut errors = Vec::new();
     while let Ok(Some(line)) = lines.next_segment().await {
         if let Ok(ErrorLine { mut error }) = serde_json::from_slice(&line) {
             // later lines may quote files, which are not for everyone who sees a job

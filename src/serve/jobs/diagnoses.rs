@@ -288,7 +288,8 @@ mod tests {
         use JobState::{Ended, Queued, Running};
         let job = Job::new(JobWork::Drill { runbook: String::new() }, "");
         let minute = SignedDuration::from_mins(1);
-        let (before, after) = (Some(job.queued - minute), Some(job.queued + minute));
+        let before = Some(job.queued - minute);
+        let after = Some(job.queued + minute);
         let alert = |id: &str, firing, since| AlertSignal {
             id: id.to_owned(),
             series: id.to_owned(),
@@ -315,7 +316,8 @@ mod tests {
             (Vec::new(), false, Running, Start),
         ];
         for (case, (alerts, shows_trouble, last, expected)) in cases.into_iter().enumerate() {
-            let (inventory, by) = (String::new(), String::new());
+            let inventory = String::new();
+            let by = String::new();
             let wanted = DiagnosisRequest { runbooks: Vec::new(), inventory, cause: None, by, alerts, shows_trouble };
             assert_eq!(state.decide(&wanted, last), expected, "case {case}");
         }

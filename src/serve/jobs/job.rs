@@ -106,7 +106,8 @@ pub struct Job {
 
 impl Job {
     pub(super) fn new(work: JobWork, by: &str) -> Self {
-        let (id, by) = (RunId::generate().to_string(), by.to_owned());
+        let id = RunId::generate().to_string();
+        let by = by.to_owned();
         Self {
             id,
             work,

@@ -144,7 +144,8 @@ impl Jobs {
     }
 
     async fn tick(&self) -> Result<(), Error> {
-        let (records, folder) = (&self.worker.records, &self.worker.launcher.folder);
+        let records = &self.worker.records;
+        let folder = &self.worker.launcher.folder;
         folder.enter().await;
         folder.remember(&records.journal, &records.project).await?;
         // one failure does not block the rest
@@ -174,7 +175,9 @@ impl Jobs {
 
     /// Queues a job. It is durable when this returns.
     pub async fn submit(&self, work: JobWork, by: &str) -> Result<Job, HttpProblem> {
-        let (records, lane, most) = (&self.worker.records, work.lane(), self.worker.launcher.settings.max_open());
+        let records = &self.worker.records;
+        let lane = work.lane();
+        let most = self.worker.launcher.settings.max_open();
         if self.unended().await?.iter().filter(|record| record.job.work.lane() == lane).count() >= most {
             let kind = lane.word();
             let message = format!("the limit of {most} open {kind} is reached; wait for one, or raise `jobs.max_open`");

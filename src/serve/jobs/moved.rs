@@ -43,7 +43,8 @@ fn former(mut others: Vec<Other>) -> Option<Other> {
 
 /// Lets a project that is new to the journal take the names of its former self.
 pub(super) async fn adopt(journal: &Journal, project: &str) -> Result<(), JournalError> {
-    let (own, kinds) = (format!("{INVENTORY_NAME}{project}"), journal.kinds(INVENTORY_NAME).await?);
+    let own = format!("{INVENTORY_NAME}{project}");
+    let kinds = journal.kinds(INVENTORY_NAME).await?;
     if !kinds.contains(&own) {
         let mut others = Vec::new();
         for kind in kinds {

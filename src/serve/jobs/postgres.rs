@@ -78,7 +78,8 @@ impl SharedQueue {
     async fn push(&self, job: &Job) -> Result<(), BoxDynError> {
         let at = job.queued.as_second().unsigned_abs().saturating_sub(BACKDATED.as_secs());
         let task = TaskBuilder::new(serde_json::to_vec(&job.id)?).idempotency_key(&job.id).run_at_timestamp(at).build();
-        let (mut connection, name) = (self.pool.acquire().await?, self.name(job.work.lane()));
+        let mut connection = self.pool.acquire().await?;
+        let name = self.name(job.work.lane());
         let pushed: BoxFuture<'_, _> =
             Box::pin(queries::push_tasks::<PgConnection>(&mut connection, &name, vec![task]));
         match pushed.await {

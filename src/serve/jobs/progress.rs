@@ -94,7 +94,8 @@ impl Progress {
     }
 
     async fn of_drills(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
-        let (mut progress, label) = (Self::default(), Some(record.job.label()));
+        let mut progress = Self::default();
+        let label = Some(record.job.label());
         for drill in journal.drills().await?.into_iter().filter(|drill| drill.job == label) {
             progress.runs.extend(drill.run);
             progress.finished.push(drill.variant);
@@ -106,7 +107,9 @@ impl Progress {
 
 /// The stage of a run that no process executes, and how often it was resumed.
 fn stage(events: &[Event], record: &Record) -> (Stage, usize) {
-    let (mut stage, mut sessions, label) = (Stage::Idle, 0, record.job.label());
+    let mut stage = Stage::Idle;
+    let mut sessions = 0;
+    let label = record.job.label();
     for event in events {
         sessions += usize::from(matches!(event.kind, EventKind::RunResumed(_)));
         stage = match (&event.kind, stage) {

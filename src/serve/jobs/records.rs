@@ -71,7 +71,8 @@ impl Records {
 
     /// The open jobs, except diagnoses that wait for an earlier one of their inventory, whose findings they replace.
     pub async fn due(&self) -> Result<Vec<Record>, JournalError> {
-        let (mut all, mut busy) = (self.open().await?, HashSet::new());
+        let mut all = self.open().await?;
+        let mut busy = HashSet::new();
         all.retain(|Record { job, .. }| match &job.work {
             JobWork::Diagnose { inventory, .. } => busy.insert(inventory.clone()) || job.state != JobState::Queued,
             _ => true,
@@ -91,7 +92,8 @@ impl Records {
 
     /// Updates a job. Returns false if the job has ended, or has another holder than `record`.
     pub async fn replace(&self, record: &Record, next: &Record) -> Result<bool, JournalError> {
-        let (kind, id) = (self.kind(OPEN), &record.job.id);
+        let kind = self.kind(OPEN);
+        let id = &record.job.id;
         let stored = self.journal.get(&kind, id).await?;
         let is_same = |stored: Record| stored.holder == record.holder && stored.job.state != JobState::Ended;
         if !stored.clone().and_then(decode).is_some_and(is_same) {

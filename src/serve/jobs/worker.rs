@@ -64,7 +64,9 @@ impl Worker {
         let mut taken = self.taken.lock();
         taken.retain(|_, done| !done.is_cancelled());
         let start = || {
-            let (worker, id, done) = (Arc::clone(self), id.to_owned(), CancellationToken::new());
+            let worker = Arc::clone(self);
+            let id = id.to_owned();
+            let done = CancellationToken::new();
             let guard = done.clone().drop_guard();
             self.tasks.spawn(async move {
                 let _turn = worker.lanes[lane as usize].acquire().await;
@@ -106,7 +108,8 @@ impl Worker {
         delivery.has_taken = true;
         let cancelled = self.records.cancelled_by(&record.job.id).await?;
         let progress = Progress { cancelled, ..Progress::read(&self.records.journal, &record).await? };
-        let (idle, resume_within) = (record.idle(now()), self.launcher.settings.resume_within());
+        let idle = record.idle(now());
+        let resume_within = self.launcher.settings.resume_within();
         match decide::next(record.job.work.lane(), &progress, &delivery.tried, idle, resume_within) {
             Next::End(end) => self.end(&record, progress, end).await?,
             Next::Wait => {
@@ -213,7 +216,8 @@ impl Worker {
     }
 
     async fn close(&self, record: &Record, runs: Vec<String>, End { exit, error }: End) -> Result<bool, JournalError> {
-        let (code, error) = (error.as_ref().and_then(|error| error.code), error.map(|error| error.text));
+        let code = error.as_ref().and_then(|error| error.code);
+        let error = error.map(|error| error.text);
         let job = Job { state: JobState::Ended, runs, exit, error, code, ..record.job.clone() };
         failures::record(&self.records, &job).await?;
         self.records.replace(record, &Record { job, seen: now(), ..record.clone() }).await

@@ -45,7 +45,8 @@ pub(super) fn escapes(
             continue;
         }
         let changed = if is_of_system(one) { in_groups(book, inventory) } else { unapproved(book, inventory) };
-        let (changed, runbook) = (IndexSet::<HostName>::from_iter(changed), book.name.value.as_str());
+        let changed = IndexSet::<HostName>::from_iter(changed);
+        let runbook = book.name.value.as_str();
         let hosts: Vec<&str> = protected.intersection(&changed).map(HostName::as_str).collect();
         if hosts.is_empty() || diags.allows(CODE, Some(book.risk.span)) {
             continue;

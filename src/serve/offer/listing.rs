@@ -94,7 +94,8 @@ impl OfferTerms {
 
     /// A warning if the team counts on the server for a system that it cannot recover.
     fn lacks_recovery(&self, system: &str, inventory: &Inventory, runbooks: &[CatalogEntry]) -> Option<Diagnostic> {
-        let (name, survey) = (&self.inventory, format!("{system}/survey"));
+        let name = &self.inventory;
+        let survey = format!("{system}/survey");
         let books = runbooks.iter().filter_map(|one| one.book.as_ref());
         let recoveries: Vec<_> =
             books.filter(|book| book.diagnose.iter().any(|proposal| proposal.survey.value == survey)).collect();

@@ -33,7 +33,8 @@ impl Restriction {
     }
 
     fn new(areas: &[&str], settings: &ServeSettings, mut systems: BTreeSet<String>) -> Self {
-        let (rule, has_approvals) = (format!("{{ areas: [ {} ] }}", areas.join(", ")), settings.approvals.is_some());
+        let rule = format!("{{ areas: [ {} ] }}", areas.join(", "));
+        let has_approvals = settings.approvals.is_some();
         systems.extend(areas.iter().copied().map(str::to_owned));
         let libraries = project::libraries().into_iter().map(runbooks_of);
         let folders = std::iter::once(project::runbooks_folder()).chain(libraries).map(|folder| as_yaml(&folder));
@@ -46,7 +47,8 @@ impl Restriction {
     }
 
     fn help(&self) -> String {
-        let (Self { approvals, runbooks, .. }, key) = (self, if self.has_approvals { "`approvals` in " } else { "" });
+        let Self { approvals, runbooks, .. } = self;
+        let key = if self.has_approvals { "`approvals` in " } else { "" };
         format!("to ask a second person, add `{approvals}` to {key}serve.yaml; if one is enough, add `{runbooks}`")
     }
 }
@@ -75,7 +77,9 @@ pub fn summary(
     entries: &[RunbookEntry],
     found: &[(String, InventorySystems)],
 ) -> Option<Diagnostic> {
-    let (mut areas, mut inventories, mut all) = (IndexSet::new(), IndexSet::new(), BTreeSet::new());
+    let mut areas = IndexSet::new();
+    let mut inventories = IndexSet::new();
+    let mut all = BTreeSet::new();
     for (inventory, systems) in found {
         let known = systems.known();
         for entry in entries.iter().filter(|entry| known.contains(area(&entry.name))) {
@@ -86,7 +90,8 @@ pub fn summary(
         }
         all.extend(known);
     }
-    let (areas, inventories) = (Vec::from_iter(areas), Vec::from_iter(inventories).join(", "));
+    let areas = Vec::from_iter(areas);
+    let inventories = Vec::from_iter(inventories).join(", ");
     (!areas.is_empty()).then(|| {
         let message = format!(
             "the server does not start the destructive built-in runbooks of {} on {inventories}",

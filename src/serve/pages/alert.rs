@@ -104,7 +104,8 @@ pub(super) async fn look_again(Path(id): Path<String>, visit: Visit) -> Result<R
 }
 
 async fn content(Visit { app, caller, .. }: &Visit, details: &AlertDetails) -> Result<Section, HttpProblem> {
-    let (AlertDetails { alert, findings, .. }, now) = (details, now());
+    let AlertDetails { alert, findings, .. } = details;
+    let now = now();
     let mut runs = app.recent_runs(caller).await?;
     runs.retain(|run| alert.is_named_in(run.reason.as_deref()));
     let labels: Vec<NamedText> = alert.labels.iter().map(|(name, value)| NamedText::new(name, value)).collect();

@@ -66,7 +66,8 @@ async fn states(Visit { app, caller, .. }: &Visit, id: &str) -> Result<Section, 
 
 pub(super) async fn vote(Path(run): Path<String>, visit: Visit) -> Result<Redirect, Page> {
     let Visit { app, caller, fields } = &visit;
-    let (question, reason) = (fields.text("question").to_owned(), fields.text("reason").replace("\r\n", "\n"));
+    let question = fields.text("question").to_owned();
+    let reason = fields.text("reason").replace("\r\n", "\n");
     let voted = match fields.text("vote") {
         vote @ ("approve" | "refuse") => {
             app.vote(caller, &run, NewVote { question, approved: vote == "approve", reason }).await
@@ -108,7 +109,8 @@ async fn waiting(visit: &Visit) -> Result<Section, HttpProblem> {
 }
 
 async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Result<Page, HttpProblem> {
-    let (run, states) = (app.run(caller, id).await?, states(visit, id).await?);
+    let run = app.run(caller, id).await?;
+    let states = states(visit, id).await?;
     let body = match app.approval(caller, id).await {
         Ok(pending) => html! {
             h1 #lead { (lead(&pending.gate, &app.clusters_of(caller, &run).await?)) }

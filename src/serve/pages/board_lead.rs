@@ -120,7 +120,8 @@ impl Lead<'_> {
     }
 
     fn finding(&self, BoardFinding { inventory, checked, run, found }: &BoardFinding) -> Markup {
-        let (mark, survey) = (StatusMark::from(found.state), &found.survey);
+        let mark = StatusMark::from(found.state);
+        let survey = &found.survey;
         html! {
             section.card {
                 div.banner.(tone(mark)) {

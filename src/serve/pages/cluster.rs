@@ -36,8 +36,10 @@ pub(super) async fn updates(visit: Visit) -> Response {
 
 pub(super) async fn mute(visit: Visit) -> Result<Redirect, Page> {
     let Visit { app, caller, fields } = &visit;
-    let (survey, duration) = (fields.text("survey").to_owned(), fields.text("duration").to_owned());
-    let (inventory, reason) = (fields.owned("inventory"), fields.owned("reason"));
+    let survey = fields.text("survey").to_owned();
+    let duration = fields.text("duration").to_owned();
+    let inventory = fields.owned("inventory");
+    let reason = fields.owned("reason");
     let except_outage = fields.get("except_outage").is_some();
     match app.mute(caller, NewMute { inventory, survey, duration, reason, except_outage }).await {
         Ok(cluster) => Ok(Redirect::to(&cluster_path(&cluster.inventory, &cluster.survey))),
@@ -96,7 +98,8 @@ async fn content(
     runs.retain(|run| one.is_hit_by(&run.runbook, &one.inventory));
     let running: Vec<ListedRun> = runs.iter().filter(|run| run.state == ListedRun::RUNNING).cloned().collect();
     runs.truncate(HISTORY);
-    let (changes, lead) = (app.changes(one).await?, Lead { app, caller, board, running: &running });
+    let changes = app.changes(one).await?;
+    let lead = Lead { app, caller, board, running: &running };
     let changes = html! {
         @for change in changes.iter().take(HISTORY) {
             tr { td { (moment(change.at.into())) } td { (badge(change.state.into(), change.state.word())) }
@@ -127,7 +130,8 @@ async fn content(
 }
 
 fn state(lead: &Lead<'_>, one: &ServedCluster) -> Markup {
-    let (mark, may_run) = (grid::mark(one), lead.caller.may(AccessRole::Run, &one.scope()));
+    let mark = grid::mark(one);
+    let may_run = lead.caller.may(AccessRole::Run, &one.scope());
     html! {
         section.card #state {
             div.banner.(tone(mark)) {

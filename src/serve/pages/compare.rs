@@ -23,7 +23,9 @@ pub(super) async fn show(Visit { app, caller, fields }: Visit) -> Result<Page, P
         [one, other] => [app.run(&caller, one).await?.run, app.run(&caller, other).await?.run],
         [one] => {
             let later = app.run(&caller, one).await?;
-            let (runbook, mode, drill) = (Some(later.runbook), Some(later.mode), Some(later.drill));
+            let runbook = Some(later.runbook);
+            let mode = Some(later.mode);
+            let drill = Some(later.drill);
             let filter = ListFilter {
                 runbook,
                 mode,

@@ -163,7 +163,8 @@ pub(super) async fn off_thread<T: Send + 'static>(
     app: &App,
     work: impl Future<Output = Result<T, HttpProblem>> + Send + 'static,
 ) -> Result<T, HttpProblem> {
-    let (runtime, stopping) = (Handle::current(), app.stopping.clone());
+    let runtime = Handle::current();
+    let stopping = app.stopping.clone();
     let done = blocking(move || runtime.block_on(stopping.run_until_cancelled(work))).await?;
     done.unwrap_or_else(|| Err(HttpProblem::unavailable("the server is stopping")))
 }

@@ -46,7 +46,8 @@ pub(super) struct Fields(Vec<(String, String)>);
 impl Fields {
     /// The checkboxes of a param become one list.
     fn joined(sent: Vec<(String, String)>) -> Self {
-        let (mut all, mut params) = (Vec::<(String, String)>::new(), HashMap::new());
+        let mut all = Vec::<(String, String)>::new();
+        let mut params = HashMap::new();
         for (name, value) in sent {
             // browsers send every line break as CRLF
             let value = value.replace("\r\n", "\n");

@@ -14,7 +14,8 @@ use refloat_view::IncidentView;
 
 pub(super) async fn show(visit: Visit) -> Result<Page, Page> {
     let view = find(&visit).await?;
-    let (title, file) = (incident::title(&view), address("/incident/report.html", visit.fields.all()));
+    let title = incident::title(&view);
+    let file = address("/incident/report.html", visit.fields.all());
     let link = |run: &str| html! { " " a href={ "/runs/" (run) } { "Open the run" } };
     let body = html! {
         header.heading {

@@ -49,7 +49,8 @@ pub(super) async fn cancel(Path(id): Path<String>, visit: Visit) -> Result<Redir
 }
 
 async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<ListedRun>), HttpProblem> {
-    let (job, mut runs) = (app.job(caller, id).await?, Vec::new());
+    let job = app.job(caller, id).await?;
+    let mut runs = Vec::new();
     for run in &job.runs {
         match app.run(caller, run).await {
             Err(problem) if problem.status.is_server_error() => return Err(problem),

@@ -61,7 +61,8 @@ impl IntoResponse for Page {
 
 /// The middleware that turns each [`Page`] into a document for its caller.
 pub(super) async fn lay_out(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
-    let (caller, path) = (request.extensions().get::<Caller>().cloned(), request.uri().path().to_owned());
+    let caller = request.extensions().get::<Caller>().cloned();
+    let path = request.uri().path().to_owned();
     let mut response = if path.contains("%00") {
         Page::from(HttpProblem::invalid("an address cannot contain NUL")).into_response()
     } else {

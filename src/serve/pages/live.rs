@@ -102,7 +102,8 @@ pub(super) fn poll<F>(visit: Visit, pause: Duration, render: impl Fn(Arc<Visit>)
 where
     F: Future<Output = Result<Section, HttpProblem>> + Send + 'static,
 {
-    let (app, visit) = (Arc::clone(&visit.app), Arc::new(visit));
+    let app = Arc::clone(&visit.app);
+    let visit = Arc::new(visit);
     let ticks = stream::iter([Duration::ZERO]).chain(stream::repeat(pause)).then(sleep);
     respond(&app, ticks.then(move |()| render(Arc::clone(&visit))).map(|section| section.map(|one| vec![one])))
 }

@@ -75,7 +75,8 @@ fn has_healed_since(row: &BoardRow, board: &Board) -> bool {
 }
 
 fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
-    let (changed, now) = (row.changed, board.at);
+    let changed = row.changed;
+    let now = board.at;
     let is_overtaken =
         last.state == Readiness::NotReady && board.cluster_of(row).is_some_and(|one| one.has_run_since(last.checked));
     let (mark, words) = match last.state {

@@ -36,7 +36,8 @@ pub(super) async fn updates(
 }
 
 pub(super) async fn download(Path(id): Path<String>, Visit { app, caller, .. }: Visit) -> Result<Response, Page> {
-    let (run, reader) = (app.run(&caller, &id).await?.run, Arc::clone(&app));
+    let run = app.run(&caller, &id).await?.run;
+    let reader = Arc::clone(&app);
     let name = format!("attachment; filename=\"refloat-{run}.html\"");
     let report = off_thread(&app, async move { Ok(document(&load_view(&reader.journal, &run).await?).0) }).await?;
     Ok(([(header::CONTENT_DISPOSITION, name)], Html(report)).into_response())

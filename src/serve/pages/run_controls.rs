@@ -163,7 +163,8 @@ impl Status {
 
     /// Buttons to run again or cancel. Cancel unfolds first, so that a single tap cannot trigger it.
     pub fn actions(&self, caller: &Caller, next: &Next) -> Section {
-        let (run, kind) = (&self.listed.run, self.listed.kind());
+        let run = &self.listed.run;
+        let kind = self.listed.kind();
         let may = caller.may(if kind == "run" { AccessRole::Run } else { AccessRole::Check }, &self.scope);
         let body = html! {
             @if may { (next.again()) }

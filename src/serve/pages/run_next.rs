@@ -40,7 +40,8 @@ pub(super) struct Next {
 
 impl Next {
     pub async fn of(app: &App, run: &RunReport<'_>) -> Result<Arc<Self>, HttpProblem> {
-        let (listed, mut follow_ups) = (ListedRun::of(run.state), app.follow_ups_of(run.state, run.status).await?);
+        let listed = ListedRun::of(run.state);
+        let mut follow_ups = app.follow_ups_of(run.state, run.status).await?;
         app.consider_later_runs(&listed, &mut follow_ups.options).await?;
         let is_foreign = listed.kind() == "run" && app.offers(&listed).await.is_err();
         Ok(Arc::new(Self { follow_ups, setbacks: setbacks(run), is_foreign, looked: Instant::now() }))
@@ -233,7 +234,8 @@ impl Forms<'_> {
     }
 
     fn duty(&self, duty: &OpenDuty, may: bool) -> Markup {
-        let (name, form) = (duty.name(), format!("close {}", duty.name()));
+        let name = duty.name();
+        let form = format!("close {}", duty.name());
         let fields = html! {
             (hidden("duty", &name))
             p { "Nothing is done on " (text(&duty.host)) ". Close it only if the work is done, or no longer needed." }

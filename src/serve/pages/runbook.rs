@@ -112,7 +112,8 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, HttpProblem> {
         .runs(caller, ListFilter { runbook: Some(name.to_owned()), limit: Some(10), ..ListFilter::default() })
         .await?;
     let all = app.board(caller).await?;
-    let (view, rows) = (&details.view, all.rows.iter().filter(|row| row.runbook == name).collect::<Vec<_>>());
+    let view = &details.view;
+    let rows = all.rows.iter().filter(|row| row.runbook == name).collect::<Vec<_>>();
     let body = html! {
         header.heading {
             div {

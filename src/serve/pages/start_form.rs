@@ -25,7 +25,8 @@ pub(super) fn subject(fields: &Fields) -> RunSubject {
 }
 
 pub(super) async fn form(visit: &Visit, details: &RunbookDetails, has_drill: bool) -> Markup {
-    let (Visit { app, caller, fields }, runbook) = (visit, details.view.runbook.as_str());
+    let Visit { app, caller, fields } = visit;
+    let runbook = details.view.runbook.as_str();
     let offered = app.inventories(caller, AccessRole::Check, runbook);
     let Some(inventory) = fields.get("inventory").or(offered.first().map(String::as_str)) else { return html! {} };
     let choice = inventories(runbook, &offered, inventory);

@@ -51,7 +51,8 @@ impl AuditEntry {
     }
 
     pub(super) fn on_run(by: &Caller, what: &str, scope: &AccessScope, run: &RunId) -> Self {
-        let (run, inventory) = (Some(run.to_string()), scope.inventory().map(str::to_owned));
+        let run = Some(run.to_string());
+        let inventory = scope.inventory().map(str::to_owned);
         Self { inventory, run, ..Self::new(&by.name, what, std::slice::from_ref(&scope.runbook)) }
     }
 

@@ -117,7 +117,9 @@ impl App {
 
     async fn channel_alarms(&self, caller: &Caller) -> Result<Vec<Alarm>, HttpProblem> {
         let Some(notifier) = self.channels.current() else { return Ok(Vec::new()) };
-        let (inventories, areas, mut all) = (self.folder.inventories(), self.folder.offered_areas(), Vec::new());
+        let inventories = self.folder.inventories();
+        let areas = self.folder.offered_areas();
+        let mut all = Vec::new();
         for name in notifier.names() {
             let [on, within] = notifier.limits(name);
             let inventory = if let [only] = on { Some(only.as_str()) } else { None };

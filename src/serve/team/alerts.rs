@@ -42,7 +42,9 @@ impl App {
         entries: &[RunbookEntry],
         received: &ReceivedAlert<'_>,
     ) -> Vec<AlertRecord> {
-        let (inventories, now, mut all) = (self.folder.inventories(), now(), Vec::new());
+        let inventories = self.folder.inventories();
+        let now = now();
+        let mut all = Vec::new();
         let named = received.labels.get(INVENTORY_LABEL).filter(|name| !name.is_empty());
         for entry in entries {
             let Some(rule) = entry.alert.as_ref().filter(|rule| rule.fits(received.labels)) else { continue };
@@ -60,7 +62,8 @@ impl App {
         received: &[ReceivedAlert<'_>],
         firing: Vec<AlertRecord>,
     ) -> Result<(), HttpProblem> {
-        let (_turn, store) = (RECEIVING.lock().await, AlertStore::of(self));
+        let _turn = RECEIVING.lock().await;
+        let store = AlertStore::of(self);
         let ends: HashMap<_, _> =
             received.iter().filter(|one| !one.is_firing).map(|one| (&one.series, one.at)).collect();
         let mut open = store.open().await?;
@@ -79,7 +82,8 @@ impl App {
             if refused == 0 {
                 return Ok(());
             }
-            let (most, refused) = (queue::MAX_FIRING, count(refused, "alert"));
+            let most = queue::MAX_FIRING;
+            let refused = count(refused, "alert");
             // Alertmanager sends again after a 5xx, but not after a 429
             Err(HttpProblem::unavailable(format!(
                 "the limit of {most} firing alerts is reached; send {refused} again later"
@@ -157,6 +161,7 @@ fn act_of_new(caller: &Caller, open: &[AlertRecord], received: &[AlertRecord]) -
     let is_new = |one: &&AlertRecord| known.get(&one.alert.id).is_none_or(|known| !known.is_repeated_by(one));
     let new: Vec<&RunbookAlert> = received.iter().filter(is_new).map(|one| &one.alert).collect();
     let runbooks: BTreeSet<String> = new.iter().map(|one| one.runbook.clone()).collect();
-    let (act, inventory) = (AuditEntry::new(&caller.name, "alert", &Vec::from_iter(runbooks)), &new.first()?.inventory);
+    let act = AuditEntry::new(&caller.name, "alert", &Vec::from_iter(runbooks));
+    let inventory = &new.first()?.inventory;
     Some(if new.iter().all(|one| one.inventory == *inventory) { act.on(inventory) } else { act })
 }

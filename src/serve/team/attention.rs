@@ -36,7 +36,9 @@ impl App {
         // first, so that a run that a job takes up meanwhile is not listed as stopped
         let in_jobs: HashSet<String> = self.jobs.open().await?.into_iter().flat_map(|job| job.runs).collect();
         let runs = self.runs(caller, ListFilter::real_runs()).await?;
-        let (settlements, mut duties, mut attention) = (self.settlements(&runs).await?, Vec::new(), Vec::new());
+        let settlements = self.settlements(&runs).await?;
+        let mut duties = Vec::new();
+        let mut attention = Vec::new();
         for run in runs {
             let inventory = self.folder.inventory_name(&run.inventory);
             let is_open = settlements.is_open(&run) && !(run.is_cut_off() && in_jobs.contains(run.run.as_str()));
@@ -74,7 +76,8 @@ impl App {
         let work = async {
             caller.require(AccessRole::Run, &scope)?;
             if !found.can_be_dismissed() {
-                let (kind, state) = (found.kind(), &found.state);
+                let kind = found.kind();
+                let state = &found.state;
                 return Err(HttpProblem::conflict(format!("this {kind} cannot be dismissed; its state: {state}")));
             }
             Ok(self.journal.dismiss(&found).await?)

@@ -116,7 +116,8 @@ impl App {
             one.runbooks.iter().any(|name| caller.may(AccessRole::View, &AccessScope::on(name, &one.inventory)))
         });
         let clusters = self.clusters(caller).await?;
-        let (alarms, findings) = (self.alarms(caller, &clusters).await?, findings(&clusters, &rows));
+        let alarms = self.alarms(caller, &clusters).await?;
+        let findings = findings(&clusters, &rows);
         let runbook_alerts = self.runbook_alerts(caller).await?;
         let warnings = if caller.may(AccessRole::Run, &AccessScope::everywhere()) {
             self.offer_warnings(&self.folder.runbooks().await?)

@@ -173,7 +173,9 @@ impl App {
         if all.is_empty() {
             return Ok(all);
         }
-        let (asked, mut runs, now) = (self.jobs.asked().await?, Vec::new(), SystemClock::default().now());
+        let asked = self.jobs.asked().await?;
+        let mut runs = Vec::new();
+        let now = SystemClock::default().now();
         for run in self.journal.list(&ListFilter::real_runs()).await? {
             let waits = run.state == ListedRun::RUNNING && self.awaited(&run).await?.is_some();
             runs.extend(self.folder.inventory_name(&run.inventory).map(|inventory| (run, inventory, waits)));
@@ -190,8 +192,10 @@ impl App {
 
     /// Those that an inventory has, and those that were ever read: neither a broken file nor a lost group hides one.
     async fn known_clusters(&self) -> Result<Vec<ServedCluster>, HttpProblem> {
-        let (entries, mut readings) = (self.folder.runbooks().await?, self.journal.readings().await?);
-        let (areas, listings) = (self.folder.offered_areas(), self.listings.lock().clone());
+        let entries = self.folder.runbooks().await?;
+        let mut readings = self.journal.readings().await?;
+        let areas = self.folder.offered_areas();
+        let listings = self.listings.lock().clone();
         readings.retain(|SurveyReading { found, .. }| {
             areas.contains(area(&found.survey)) || entries.iter().any(|entry| entry.surveys.contains(&found.survey))
         });
@@ -214,7 +218,8 @@ impl App {
 
     /// The clusters that a run concerns.
     pub async fn clusters_of(&self, caller: &Caller, run: &ListedRun) -> Result<Vec<ServedCluster>, HttpProblem> {
-        let (inventory, mut all) = (self.folder.inventory_name(&run.inventory), self.clusters(caller).await?);
+        let inventory = self.folder.inventory_name(&run.inventory);
+        let mut all = self.clusters(caller).await?;
         all.retain(|one| inventory.as_ref().is_some_and(|inventory| one.is_hit_by(&run.runbook, inventory)));
         Ok(all)
     }
@@ -265,7 +270,8 @@ impl App {
             let none = || {
                 HttpProblem::not_found(format!("{inventory} has no cluster with the survey `{}`", clip(&new.survey)))
             };
-            let (cluster, kind) = (cluster.ok_or_else(none)?, self.jobs.kind(MUTES));
+            let cluster = cluster.ok_or_else(none)?;
+            let kind = self.jobs.kind(MUTES);
             if length.is_zero() {
                 self.journal.remove(&kind, &cluster.id).await?;
                 return Ok(ServedCluster { mute: None, ..cluster });

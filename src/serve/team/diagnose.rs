@@ -137,9 +137,12 @@ impl App {
         }
         let entries = self.folder.runbooks().await?;
         let received: Vec<ReceivedAlert<'_>> = notification.alerts.iter().map(Alert::received).collect();
-        let (mut firing, mut diagnosed, mut may_stray) = (Vec::new(), Vec::new(), Vec::new());
+        let mut firing = Vec::new();
+        let mut diagnosed = Vec::new();
+        let mut may_stray = Vec::new();
         for (alert, received) in notification.alerts.iter().zip(&received) {
-            let (claims, wanted) = (self.claims(caller, &entries, received), alert.label(AREA_LABEL));
+            let claims = self.claims(caller, &entries, received);
+            let wanted = alert.label(AREA_LABEL);
             if claims.is_empty() || wanted.is_some() {
                 diagnosed.push(alert);
             }
@@ -150,7 +153,8 @@ impl App {
                 firing.extend(claims.into_iter());
             }
         }
-        let (truncation, mut strays) = (notification.truncation(caller), self.misfits(caller, &may_stray, &entries));
+        let truncation = notification.truncation(caller);
+        let mut strays = self.misfits(caller, &may_stray, &entries);
         let is_truncated = truncation.firing;
         if entries.iter().any(|entry| entry.alert.is_some()) {
             strays.push(Stray::of_truncation(&truncation));
@@ -199,7 +203,8 @@ impl App {
                 groups.entry((inventory, None)).or_default();
             }
         }
-        let (mut jobs, mut refusals) = (Vec::new(), Vec::new());
+        let mut jobs = Vec::new();
+        let mut refusals = Vec::new();
         for ((inventory, wanted), alerts) in groups {
             // labels can have any number of wrong values; one refusal is enough
             let exists = inventories.contains_key(inventory) && in_area(entries, wanted).next().is_some();
@@ -224,7 +229,8 @@ impl App {
         let strays = groups.into_iter().filter_map(|((labels, miss), alerts)| {
             let (why, is_expected) = self.misfit(caller, entries, labels)?;
             let id = Digest::of(format!("{}{miss}", json!(labels))).short();
-            let (why, signals) = (why + &miss, alerts.iter().map(|one| one.signal()));
+            let why = why + &miss;
+            let signals = alerts.iter().map(|one| one.signal());
             let mut stray = Stray::new(id, why, labels.0, &signals.collect::<Vec<_>>());
             stray.is_expected = is_expected;
             Some(stray)
@@ -267,7 +273,8 @@ impl App {
         wanted: Option<&str>,
         alerts: Option<&[&Alert]>,
     ) -> Result<Option<Job>, HttpProblem> {
-        let (for_alerts, alerts) = (alerts.is_some(), alerts.unwrap_or_default());
+        let for_alerts = alerts.is_some();
+        let alerts = alerts.unwrap_or_default();
         let entries = self.folder.runbooks().await?;
         let inventory = self.folder.inventory(inventory).map(|(name, _)| name);
         let chosen = inventory.clone().and_then(|name| {

@@ -43,7 +43,8 @@ impl OpenQuestion {
     }
 
     pub fn new(number: usize, last: &RecordedQuestion) -> Self {
-        let (message, expects) = (last.message.to_string(), last.expects.to_string());
+        let message = last.message.to_string();
+        let expects = last.expects.to_string();
         let choices = last.choices.iter().map(ToString::to_string).collect();
         let RecordedQuestion { several, sensitive, .. } = *last;
         Self { question: number, step: last.step.clone(), message, expects, choices, several, sensitive }
@@ -81,7 +82,8 @@ impl App {
     /// Answers a question of a run that a server executes. After a wrong answer the question stays open.
     pub async fn answer(&self, caller: &Caller, id: &str, answer: NewAnswer) -> Result<(), HttpProblem> {
         let found = self.run(caller, id).await?;
-        let (run, scope) = (found.run.clone(), self.scope(&found));
+        let run = found.run.clone();
+        let scope = self.scope(&found);
         let NewAnswer { question, text } = answer;
         let work = async {
             caller.require(AccessRole::Run, &scope)?;

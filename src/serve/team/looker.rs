@@ -91,7 +91,8 @@ impl AlertExaminer {
 
     async fn tick(&mut self) -> Result<(), HttpProblem> {
         let app = Arc::clone(&self.app);
-        let (store, keep) = (AlertStore::of(&app), app.jobs.keep());
+        let store = AlertStore::of(&app);
+        let keep = app.jobs.keep();
         self.waiting.clear();
         if self.pruned.is_none_or(|at| at.elapsed() >= keep.min(Duration::from_hours(1))) {
             self.pruned = Some(Instant::now());
@@ -124,7 +125,8 @@ impl AlertExaminer {
 
     /// Queues the messages that are due. Those about a muted cluster wait for the end of the mute.
     async fn tell(&self, open: &[AlertRecord]) -> Result<(), HttpProblem> {
-        let (app, now) = (&*self.app, now());
+        let app = &*self.app;
+        let now = now();
         let due = news::due(open, MessagePauses { usual: app.watch().lasting(), in_storm: app.watch().remind() }, now);
         let Some(notifier) = (!due.is_empty()).then(|| app.channels.current()).flatten() else { return Ok(()) };
         let mut muted = app.clusters(&Caller::reader()).await?;

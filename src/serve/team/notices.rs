@@ -34,7 +34,8 @@ const RECENT: usize = 100;
 
 /// Never returns. `url` is the address of the server, without a slash at its end. It has begun to serve at `since`.
 pub async fn send(app: Arc<App>, url: String, since: Timestamp) {
-    let (mut logged, mut limit) = (Vec::new(), None);
+    let mut logged = Vec::new();
+    let mut limit = None;
     if has_old_outage(&app).await {
         sleep(FIRST_READING).await;
     }
@@ -73,7 +74,8 @@ async fn deliver(journal: Journal, mut notifier: Notifier, channel: String) {
     let Ok(Some((_, delivery))) = notifier.deliver(&journal).await.map(|mut all| all.pop()) else { return };
     let Some(why) = delivery.failure else { return };
     tracing::warn!("notifying `{channel}` failed: {why}");
-    let (failed, left) = (Instant::now(), delivery.waiting);
+    let failed = Instant::now();
+    let left = delivery.waiting;
     while left > 0 && failed.elapsed() < RETRY_AFTER && notifier.waiting(&journal, &channel).await.ok() == Some(left) {
         sleep(EVERY).await;
     }
@@ -100,7 +102,8 @@ async fn tell_of_runs(
     }
     let settlements = app.settlements(&rows).await?;
     let own = |row: ListedRun| {
-        let (inventory, page) = (app.folder.inventory_name(&row.inventory)?, format!("{url}/runs/{}", row.run));
+        let inventory = app.folder.inventory_name(&row.inventory)?;
+        let page = format!("{url}/runs/{}", row.run);
         Some(NotifiedRun { settled: settlements.get(&row.run).cloned(), row, inventory, page: Some(page) })
     };
     let runs: Vec<NotifiedRun> = rows.into_iter().filter_map(own).collect();
@@ -145,8 +148,10 @@ async fn stale_names(app: &App) -> Result<Vec<Diagnostic>, HttpProblem> {
     if settings.schedules.is_none() && settings.runbooks.is_none() && settings.areas().next().is_none() {
         return Ok(Vec::new());
     }
-    let (runbooks, inventories) = (app.folder.runbooks().await?, app.folder.inventories());
-    let (inventories, diags): (Vec<&str>, _) = (inventories.keys().map(String::as_str).collect(), Diagnostics::new());
+    let runbooks = app.folder.runbooks().await?;
+    let inventories = app.folder.inventories();
+    let inventories: Vec<&str> = inventories.keys().map(String::as_str).collect();
+    let diags = Diagnostics::new();
     settings.validate_names(&runbooks, &diags);
     for schedule in settings.schedules.iter().flat_map(|all| all.values()) {
         // `-i` replaces the inventories of the file

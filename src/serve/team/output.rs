@@ -53,7 +53,8 @@ impl App {
         if entries.is_empty() {
             return Err(HttpProblem::not_found("this run has no output of that step or host"));
         }
-        let (journal, run) = (self.journal.clone(), found.run.clone());
+        let journal = self.journal.clone();
+        let run = found.run.clone();
         let text = stream::iter(entries).then(move |entry| entry.read(journal.clone(), run.clone()));
         Ok((found.run, text))
     }
@@ -78,7 +79,8 @@ impl App {
         number: &str,
     ) -> Result<(DownloadView, Vec<u8>), HttpProblem> {
         let found = self.run(caller, id).await?;
-        let (run, scope) = (&found.run, self.scope(&found));
+        let run = &found.run;
+        let scope = self.scope(&found);
         let work = async {
             caller.require(AccessRole::Run, &scope)?;
             let all = RecordedRun::read(&self.journal, run).await?.report().downloads();

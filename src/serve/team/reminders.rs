@@ -35,7 +35,8 @@ const UNATTENDED: Duration = Duration::from_mins(5);
 /// Queues messages for gates that began or stopped waiting. `url` is the server's address, without a final slash.
 pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(), HttpProblem> {
     let mut sent: HashMap<_, _> = app.journal.documents(KIND).await?.into_iter().collect();
-    let (now, at) = (app.approvals(&Caller::reader()).await?, SystemClock::default().now());
+    let now = app.approvals(&Caller::reader()).await?;
+    let at = SystemClock::default().now();
     for mut message in now.waiting.iter().map(|pending| waits(pending, url, at)) {
         // for a run on other hosts, it is a path
         message.about.inventory.take_if(|name| !app.folder.inventories().contains_key(name));
@@ -142,7 +143,8 @@ fn ids(key: &str) -> Option<(RunId, &str)> {
 /// The votes that have decided the question of a message: the last refusal, or the approvals after it.
 async fn votes(app: &App, key: &str) -> Option<Vec<Vote>> {
     let (run, question) = ids(key)?;
-    let (mut votes, mut is_decided) = (Vec::<Vote>::new(), false);
+    let mut votes = Vec::<Vote>::new();
+    let mut is_decided = false;
     for event in app.journal.history(&run).await.ok()?.events {
         match event.kind {
             EventKind::ApprovalAsked { question: asked, .. } if asked.short() == question => {
@@ -211,6 +213,7 @@ fn is_over(before: Message, votes: &[Vote], at: Timestamp) -> Message {
             ("not approved".to_owned(), vec!["The run has stopped, or its time for an approval is over.".to_owned()])
         }
     };
-    let (subject, text) = (format!("{} no longer waits: {end}", before.runbooks.join(", ")), reasons.join("\n"));
+    let subject = format!("{} no longer waits: {end}", before.runbooks.join(", "));
+    let text = reasons.join("\n");
     Message { status: MessageStatus::Resolved, subject, text, at, ..before }
 }

@@ -58,7 +58,8 @@ impl ParamField {
     }
 
     fn of(param: &Param) -> Self {
-        let (limits, kind) = (&param.limits, param.limits.kind.value);
+        let limits = &param.limits;
+        let kind = param.limits.kind.value;
         let secret = kind == ValueType::Secret;
         Self {
             name: param.name.value.clone(),
@@ -101,7 +102,8 @@ fn details(file: &Path, inventories: Vec<String>) -> Result<RunbookDetails, Http
     let loaded = if diags.has_errors() { None } else { loaded };
     let Some(project::LoadedRunbook { runbook: book, templates, .. }) = loaded else {
         let first = diags.into_sorted().into_iter().find(|one| one.severity == Severity::Error);
-        let (first, file) = (first.map(|one| one.message).unwrap_or_default(), file.display());
+        let first = first.map(|one| one.message).unwrap_or_default();
+        let file = file.display();
         return Err(HttpProblem::conflict(format!(
             "the runbook is invalid: {first}; for details: refloat validate {file}"
         )));

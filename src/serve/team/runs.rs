@@ -37,7 +37,8 @@ impl App {
         let is_wanted = |scope: AccessScope| {
             caller.may(AccessRole::View, &scope) && inventory.is_none_or(|name| scope.inventory() == Some(name))
         };
-        let (limit, mut filter) = (filter.limit.unwrap_or(usize::MAX), visible(caller, filter));
+        let limit = filter.limit.unwrap_or(usize::MAX);
+        let mut filter = visible(caller, filter);
         let mut found = Vec::new();
         // a store filters by area; the runs of other inventories are left out here, and more are read in their place
         loop {
@@ -80,7 +81,8 @@ impl App {
     /// As `refloat cancel`. Returns the run's reply.
     pub async fn cancel(&self, caller: &Caller, id: &str, now: bool) -> Result<String, HttpProblem> {
         let found = self.run(caller, id).await?;
-        let (run, scope) = (&found.run, self.scope(&found));
+        let run = &found.run;
+        let scope = self.scope(&found);
         let work = async {
             let role = if found.kind() == "run" { AccessRole::Run } else { AccessRole::Check };
             caller.require(role, &scope)?;
@@ -107,7 +109,8 @@ impl App {
 
     pub async fn note(&self, caller: &Caller, id: &str, text: &str) -> Result<(), HttpProblem> {
         let found = self.run(caller, id).await?;
-        let (run, scope) = (found.run.clone(), self.scope(&found));
+        let run = found.run.clone();
+        let scope = self.scope(&found);
         let work = async {
             if !caller.may_note(&scope) {
                 caller.require(AccessRole::Check, &scope)?;

@@ -42,7 +42,8 @@ impl Stray {
     pub fn new(id: String, why: String, inventory: Option<&str>, alerts: &[AlertSignal]) -> Self {
         let firing = alerts.iter().filter(|one| one.firing).take(ALERTS);
         let names: BTreeMap<_, _> = firing.map(|one| (one.series.clone(), one.name.clone())).collect();
-        let (alerts, received) = (names.keys().cloned().collect(), SystemClock::default().now().into());
+        let alerts = names.keys().cloned().collect();
+        let received = SystemClock::default().now().into();
         Self {
             id,
             cause: named(names.values()),
@@ -82,8 +83,8 @@ impl Stray {
 }
 
 fn decode(stored: Option<serde_json::Value>) -> Vec<Stray> {
-    let (all, now) =
-        (stored.and_then(|json| serde_json::from_value::<Vec<Stray>>(json).ok()), SystemClock::default().now());
+    let all = stored.and_then(|json| serde_json::from_value::<Vec<Stray>>(json).ok());
+    let now = SystemClock::default().now();
     all.into_iter().flatten().filter(|one| Timestamp::from(now).duration_since(one.received) < FIRES_FOR).collect()
 }
 

@@ -52,7 +52,8 @@ pub(super) struct Surveyor {
 impl Surveyor {
     /// Lists each inventory that is new, or whose files, runbooks or settings have changed.
     pub async fn list(&mut self, app: &Arc<App>) -> Result<(), HttpProblem> {
-        let (entries, inventories) = (app.folder.runbooks().await?, app.folder.inventories());
+        let entries = app.folder.runbooks().await?;
+        let inventories = app.folder.inventories();
         self.listers.retain(|name, _| inventories.contains_key(name));
         // the others follow from a listing
         let entries: Arc<[RunbookEntry]> = entries.iter().filter(|entry| !entry.is_beside_own).cloned().collect();
@@ -62,7 +63,8 @@ impl Surveyor {
             let env = controller::environment();
             let hooks = project::hooks_alone();
             let of = |name: &str, sources: &[String]| {
-                let (files, terms) = (project::inventory_revision(sources, &env), OfferTerms::new(&settings, name));
+                let files = project::inventory_revision(sources, &env);
+                let terms = OfferTerms::new(&settings, name);
                 Digest::of(format!("{files} {sources:?} {runbooks} {hooks:?} {terms:?}"))
             };
             inventories.iter().map(|(name, sources)| (name.clone(), of(name, sources))).collect::<Vec<_>>()
@@ -86,7 +88,8 @@ impl Surveyor {
     pub fn read(&mut self, app: &Arc<App>, cluster: &ServedCluster) {
         self.surveys.retain(|_, survey| !survey.is_finished());
         self.surveys.entry(cluster.id.clone()).or_insert_with(|| {
-            let (app, cluster) = (Arc::clone(app), cluster.clone());
+            let app = Arc::clone(app);
+            let cluster = cluster.clone();
             task::spawn_owned(async move {
                 if let Err(problem) = read(&app, &cluster).await {
                     tracing::warn!("cannot read {}: {problem}", cluster.name());
@@ -109,7 +112,8 @@ async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[RunbookEnt
             listed.await
         };
         failing = listed.is_err().then(|| failing.unwrap_or_else(Instant::now));
-        let (watch, trouble) = (app.watch(), app.watch().trouble());
+        let watch = app.watch();
+        let trouble = app.watch().trouble();
         // its alarm is sent only if the failure lasts
         let again = |since: Instant| watch.after_change(since.elapsed()).map_or(trouble, |soon| soon.min(trouble));
         let pause = failing.map_or(LIST_EVERY, again);
@@ -127,7 +131,8 @@ async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[RunbookEnt
 }
 
 async fn systems_on_record(app: &App, inventory: &str, own: &[RunbookEntry]) -> Result<InventorySystems, HttpProblem> {
-    let (sources, readings) = (app.folder.recorded_as(inventory), app.journal.readings().await?);
+    let sources = app.folder.recorded_as(inventory);
+    let readings = app.journal.readings().await?;
     let checks = readiness::load(&app.journal, SystemClock::default().now().into(), readiness::MAX_AGE).await?.runbooks;
     Ok(InventorySystems::on_record(
         readings.iter().filter(|one| sources.contains(&one.inventory)),
@@ -158,13 +163,15 @@ async fn read(app: &App, cluster: &ServedCluster) -> Result<(), HttpProblem> {
     // when many hosts fall silent at once, the routine turns are not enough
     let routine = if is_urgent { None } else { timeout(PATIENCE, ROUTINE.acquire()).await.ok() };
     let _turn = if let Some(turn) = routine { turn } else { URGENT.acquire().await };
-    let (ServedCluster { id, inventory, survey, .. }, sources) = (cluster, app.folder.recorded_as(&cluster.inventory));
+    let ServedCluster { id, inventory, survey, .. } = cluster;
+    let sources = app.folder.recorded_as(&cluster.inventory);
     // of several controllers, the first with the lock reads; the next finds a new reading
     let Some(_lock) = app.journal.try_lock(LockName::Survey(id), "").await? else { return Ok(()) };
     if SurveyReading::newest(&app.journal.readings().await?, survey, &sources) != cluster.reading.as_ref() {
         return Ok(());
     }
-    let (at, entries) = (SystemClock::default().now(), app.folder.runbooks().await?);
+    let at = SystemClock::default().now();
+    let entries = app.folder.runbooks().await?;
     let files = entries.iter().filter(|entry| entry.surveys.contains(survey)).map(|entry| entry.file.clone()).collect();
     if let Err(problem) = app.jobs.errand(Errand::Survey(survey.clone()), inventory, files, app.watch().timeout()).await
     {

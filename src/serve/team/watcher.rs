@@ -94,7 +94,8 @@ impl ClusterWatcher {
     async fn tick(&mut self) -> Result<(), HttpProblem> {
         self.surveyor.list(&self.app).await?;
         let is_listed = self.app.is_listed();
-        let (clusters, now) = (self.app.clusters(&Caller::reader()).await?, SystemClock::default().now());
+        let clusters = self.app.clusters(&Caller::reader()).await?;
+        let now = SystemClock::default().now();
         let diagnoses = if clusters.is_empty() { Vec::new() } else { self.app.journal.diagnoses().await? };
         let notifier = self.app.channels.current();
         let requests = match &notifier {
@@ -151,8 +152,8 @@ impl ClusterWatcher {
     /// An unknown state during an alert is left out here: it is the page of its cluster.
     async fn raise_alarms(&mut self, mut clusters: Vec<ServedCluster>, is_listed: bool) -> Result<(), HttpProblem> {
         clusters.retain(|one| one.mute.is_none());
-        let (app, has_caught_up) =
-            (&self.app, is_listed && self.started.elapsed() >= GRACE * self.app.watch().trouble());
+        let app = &self.app;
+        let has_caught_up = is_listed && self.started.elapsed() >= GRACE * self.app.watch().trouble();
         let alarms = app.alarms(&Caller::reader(), &clusters).await?;
         let since = |one: &Alarm| (one.id.clone(), self.raised.get(&one.id).copied().unwrap_or_else(Instant::now));
         self.raised = alarms.iter().map(since).collect();
@@ -193,7 +194,8 @@ impl ClusterWatcher {
             let recoveries = entries.iter().filter_map(|entry| Some((entry.name.clone(), survey_of(entry)?))).collect();
             ServedInventory { name: name.clone(), sources: folder.recorded_as(name), surveys, muted, recoveries }
         };
-        let (at, inventories) = (SystemClock::default().now(), folder.inventories().keys().map(inventory).collect());
+        let at = SystemClock::default().now();
+        let inventories = folder.inventories().keys().map(inventory).collect();
         let runbooks = entries.iter().map(|entry| entry.name.clone()).collect();
         let lasting = self.app.watch().lasting();
         let now = ServerNote {

@@ -170,7 +170,8 @@ fn stability(servers: &ConsulServers) -> Findings {
 
 /// Tells a follower's failed request from the leader's. A join helps only one whose gossip lacks the leader.
 fn of_failed_requests(causes: &mut RaftFindings<'_, ConsulDetails>, is_flapping: bool) {
-    let (servers, advice) = (causes.servers, causes.advice);
+    let servers = causes.servers;
+    let advice = causes.advice;
     causes.explain(Cause::REQUESTS_FAIL, &advice.are.partitioned.without(advice.leader.as_slice()));
     causes.explain(Cause::REQUESTS_FAIL, &gossip::kept_out(servers));
     let Some(leader) = servers.named(advice.leader.as_ref()) else { return };

@@ -88,7 +88,8 @@ async fn compare(host: &InspectedHost<'_>, server: &ConsulServer) -> HostAnswer<
         get::<Map<String, Json>>(host, "/v1/agent/services"),
         get::<HashMap<String, Check>>(host, "/v1/agent/checks")
     );
-    let (services, checks) = (services?, checks?);
+    let services = services?;
+    let checks = checks?;
     // a token without the right gets an empty answer
     let hidden = || NoAnswer::Unknown("ACLs may hide it".to_owned());
     if services.is_empty() && checks.is_empty() {
@@ -97,7 +98,8 @@ async fn compare(host: &InspectedHost<'_>, server: &ConsulServer) -> HostAnswer<
     let name = percent::encode(&server.own.node_name);
     let [node, health] = ["catalog", "health"].map(|kind| format!("/v1/{kind}/node/{}", name.replace('+', "%20")));
     let (listed, health) = tokio::join!(get::<Option<Listed>>(host, &node), get::<Vec<Check>>(host, &health));
-    let (listed, health) = (listed?.or((!server.own.acls_deny).then(Listed::default)).ok_or_else(hidden)?, health?);
+    let listed = listed?.or((!server.own.acls_deny).then(Listed::default)).ok_or_else(hidden)?;
+    let health = health?;
     let is_critical = |id: &String| checks.get(id).is_some_and(|check| check.status == "critical");
     let stale = health.into_iter().filter(|check| check.status == "passing" && is_critical(&check.id));
     let mut gap = Gap {
@@ -174,7 +176,8 @@ pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServe
     let clients =
         those(servers, |server| !serving.is_empty() && server.own.is_client && server.running && server.is_up);
     let sample = serving.union(&clients.iter().take(SAMPLE).collect::<HostSet>());
-    let (login, teller) = (own_service::login(servers, params), dependencies::teller(servers));
+    let login = own_service::login(servers, params);
+    let teller = dependencies::teller(servers);
     let each = hosts.iter().zip(servers).enumerate().map(async |(n, (host, server))| {
         let (agent, dependencies) = tokio::join!(
             ask_if(server.is_in(&sample), ask(host, server, login)),
@@ -225,7 +228,8 @@ pub(super) fn findings(servers: &ConsulServers, found: &mut Findings) {
         );
     }
     for server in servers.iter() {
-        let (host, agent) = ([server.name.clone()], &server.own.agent);
+        let host = [server.name.clone()];
+        let agent = &server.own.agent;
         if agent.lost_clients > 1 {
             found.add(&host, ConsulClientEvidence::AllLost { count: agent.lost_clients });
         }

@@ -103,7 +103,8 @@ pub(super) fn teller(servers: &[ConsulServer]) -> Option<usize> {
 }
 
 pub(super) async fn read(host: &InspectedHost<'_>, server: &ConsulServer) -> ConsulDependencies {
-    let (host, own) = (&anonymous(host), &server.own);
+    let host = &anonymous(host);
+    let own = &server.own;
     let primary = own.config.primary_datacenter.as_deref().map(str::to_lowercase);
     let primary = if own.secondary == Some(true) && own.datacenter.is_some() { primary } else { None };
     let known = [own.datacenter.as_ref(), primary.as_ref()];

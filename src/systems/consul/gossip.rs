@@ -65,7 +65,8 @@ fn blocked(servers: &[ConsulServer]) -> HostSet {
 
 /// The servers that are left out, and whose ID the leader's gossip has under another name, each with that name.
 fn misnamed(servers: &[ConsulServer]) -> impl Iterator<Item = (&ConsulServer, &String)> {
-    let (roster, left_out) = (leader(servers).and_then(|leader| leader.own.roster.as_ref()), left_out(servers));
+    let roster = leader(servers).and_then(|leader| leader.own.roster.as_ref());
+    let left_out = left_out(servers);
     let running = servers.iter().filter(move |server| server.is_in(&left_out) && !server.own.node_name.is_empty());
     running.filter_map(move |server| Some((server, roster?.other_name(server)?)))
 }
@@ -81,7 +82,8 @@ pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
         let evidence = ConsulEvidence::IdIsTaken { own: server.own.node_name.clone(), other: other.clone() };
         found.add([server.name.clone()], evidence);
     }
-    let (blocked, left_out) = (blocked(servers), left_out(servers));
+    let blocked = blocked(servers);
+    let left_out = left_out(servers);
     let ends = servers
         .iter()
         .filter(|server| server.is_in(&blocked))

@@ -42,7 +42,8 @@ fn validator(ConsulDetails { settings, config, .. }: &ConsulDetails) -> Option<S
 }
 
 fn describe<'a>(host: &InspectedHost<'a>, server: &ConsulServer) -> risks::RiskSubject<'a> {
-    let (own, config) = (&server.own, &server.own.config);
+    let own = &server.own;
+    let config = &server.own.config;
     let switch = |on: Option<bool>| (on == Some(true)).to_string();
     let text = |value: &Option<String>, default: &str| value.as_deref().unwrap_or(default).to_lowercase();
     let site = text(&own.datacenter, "dc1");

@@ -51,7 +51,8 @@ fn positions(points: &[WalPosition]) -> Vec<RaftPosition> {
 impl CopyHistory {
     /// A log of which only the last entry is known.
     pub fn ending(last: RaftPosition) -> Self {
-        let (terms, marks) = (Vec::new(), BTreeMap::new());
+        let terms = Vec::new();
+        let marks = BTreeMap::new();
         Self { last, terms, marks, cluster: None, members: None, snapshot: None, is_whole: false }
     }
 

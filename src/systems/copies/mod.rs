@@ -171,7 +171,9 @@ fn bytes(kib: &str) -> Option<u64> {
 }
 
 fn parse(host: &str, text: &str) -> CopyListing {
-    let (mut all, mut now, mut noted) = (CopyListing::default(), 0, None);
+    let mut all = CopyListing::default();
+    let mut now = 0;
+    let mut noted = None;
     // the copy that the next lines are about; none after a file that no run has made
     let mut last = None;
     for (key, rest) in text.lines().map(|line| line.split_once(' ').unwrap_or((line, ""))) {

@@ -30,10 +30,13 @@ pub(super) async fn members(
     host: &InspectedHost<'_>,
     EtcdClient { url, ca, cert, key, .. }: &EtcdClient,
 ) -> Option<Vec<WalMember>> {
-    let (host, url) = (host.within(5), url.as_deref()?);
+    let host = host.within(5);
+    let url = url.as_deref()?;
     let post = async |path: &str, body: &str| {
         let [ca, cert, key] = [ca, cert, key].map(Clone::clone);
-        let (path, body, unverified) = (format!("{url}/v3/{path}"), Some(body.to_owned()), ca.is_none());
+        let path = format!("{url}/v3/{path}");
+        let body = Some(body.to_owned());
+        let unverified = ca.is_none();
         host.http(HttpQuestion { path: &path, body, ca, cert, key, unverified, ..HttpQuestion::default() }).await
     };
     let read = r#"{ "key": "cmVmbG9hdC9jYW5hcnk=", "serializable": true, "count_only": true }"#;

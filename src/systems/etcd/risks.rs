@@ -99,7 +99,8 @@ fn obstacle(member: &EtcdServer, next: &EtcdConfig) -> Option<RiskEvidence> {
 }
 
 fn quota(member: &EtcdServer, server: &risks::RiskSubject<'_>, risks: &mut RiskFindings) {
-    let (name, size) = ([server.host.name], member.live.db_size);
+    let name = [server.host.name];
+    let size = member.live.db_size;
     if let Some(why) = server.doubt().or((size == 0).then_some(UnjudgedReason::Untold("the size of its database"))) {
         risks.doubt(&[RiskCode::QuotaNearlyFull], name, &why);
     } else if let Ok(quota) = u64::try_from(member.own.quota)

@@ -203,7 +203,8 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
         ca: config.peer_trusted_ca_file.clone(),
         ..ServerProfile::default()
     };
-    let (found, config) = (found.clone(), config.clone());
+    let found = found.clone();
+    let config = config.clone();
     EtcdServer {
         own,
         found,

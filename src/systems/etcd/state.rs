@@ -418,7 +418,8 @@ impl EtcdServer {
     }
 
     async fn read_saved(&mut self, host: &InspectedHost<'_>) {
-        let (own, log) = (&self.own, LogAt::Etcd(self.own.log_at()));
+        let own = &self.own;
+        let log = LogAt::Etcd(self.own.log_at());
         self.profile.saved = saved::read(host, &own.service, &own.data_dir, &self.reading, log).await;
     }
 

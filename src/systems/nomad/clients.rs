@@ -40,7 +40,8 @@ fn is_lost(client: &NomadServer) -> bool {
 
 /// A client calls itself healthy also while no server takes its heartbeats, so the leader tells its status.
 async fn status(host: &InspectedHost<'_>, client: &NomadServer, leader: Option<&NomadApi<'_>>) -> Option<String> {
-    let (leader, folder) = (leader?, client.own.config.client_folder()?);
+    let leader = leader?;
+    let folder = client.own.config.client_folder()?;
     let id = host.read(&format!("{folder}/client-id")).await.ok()?;
     let id = percent::encode(&id);
     Some(leader.get::<Node>(&format!("/v1/node/{id}")).await.1?.status)

@@ -224,7 +224,8 @@ impl NomadScheduler {
             Some((allocation.why(), (allocation, seconds)))
         });
         let failed = by_reason(failed).map(|(why, alike)| {
-            let ((Allocation { job, node_name, .. }, seconds), number) = (alike[0], alike.len());
+            let (Allocation { job, node_name, .. }, seconds) = alike[0];
+            let number = alike.len();
             let latest = count(self.allocations.len(), "allocation");
             format!(
                 "Of the latest {latest}, {number} failed, last {job} on {node_name}, {} ago: “{why}”.",

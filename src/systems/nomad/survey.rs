@@ -62,7 +62,8 @@ pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> I
     let all = case.servers;
     let has_token = case.params.token.is_some();
     let mut input = if has_token { cluster(all) } else { cluster_without_token(all) };
-    let (mut found, checked) = (all.stability(), workload::checked(all));
+    let mut found = all.stability();
+    let checked = workload::checked(all);
     checked.findings(&mut found);
     workload::findings(all, &mut found);
     let fences = FencesOutput::of(all);

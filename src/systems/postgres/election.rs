@@ -29,7 +29,8 @@ impl PromotionBar {
 
     fn of(server: &PostgresServer, settings: Option<PatroniSettings>) -> Option<Self> {
         Self::absolute(server).or_else(|| {
-            let (rules, settings) = (&server.patroni.as_ref()?.rules, settings?);
+            let rules = &server.patroni.as_ref()?.rules;
+            let settings = settings?;
             if settings.is_synchronous && rules.is_synchronous == Some(false) {
                 return Some(Self::NotSynchronous);
             }
@@ -60,7 +61,8 @@ impl LeaderSign {
         }
         let direct =
             electors.that(|server| other_leader(server).is_some_and(|leader| server.upstream.contains(&leader.host)));
-        let (seconds, settings) = (direct.each(unanswered_seconds).into_iter().min()?, settings?);
+        let seconds = direct.each(unanswered_seconds).into_iter().min()?;
+        let settings = settings?;
         (seconds > settings.ttl + settings.loop_wait).then_some(Self::Outlasts { seconds, ttl: settings.ttl })
     }
 }

@@ -69,7 +69,9 @@ mod tests {
     use super::*;
 
     fn record(id: u32, kind: &str, upstream: Option<u32>) -> RepmgrRecord {
-        let (name, config, database) = (format!("db-{id}"), "/etc/my repmgr.conf".into(), "repmgr".into());
+        let name = format!("db-{id}");
+        let config = "/etc/my repmgr.conf".into();
+        let database = "repmgr".into();
         RepmgrRecord { id, name, kind: kind.into(), active: true, upstream, host: None, config, database }
     }
 

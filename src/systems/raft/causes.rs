@@ -108,7 +108,8 @@ impl<'a, D> RaftFindings<'a, D> {
         if hosts.is_empty() {
             return;
         }
-        let (product, limit) = (self.product, waiting::limit(self.servers));
+        let product = self.product;
+        let limit = waiting::limit(self.servers);
         match ElectionClock::of(self.servers, hosts) {
             ElectionClock::Overdue { seconds } if self.advice.leads => {
                 self.explain(Cause::ELECTION, hosts);

@@ -36,7 +36,8 @@ pub(super) fn add<D>(causes: &mut RaftFindings<'_, D>) {
         && advice.force.hosts.is_empty()
         && !advice.leads
     {
-        let (server, lost) = (next.name.clone(), all_but(&next.name, advice));
+        let server = next.name.clone();
+        let lost = all_but(&next.name, advice);
         causes.add_detail(WayOn::NextCopy { product, server, index, lost });
     }
     // the waiting file makes its copy unknown, so the advice does not call it damaged

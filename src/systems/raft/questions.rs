@@ -11,7 +11,8 @@ pub fn force<D>(asked: &ForcedQuorum<'_, D>, newest: &str) -> String {
     let Advice { are, force, .. } = asked.advice;
     let index = asked.servers.iter().find(|server| server.name == newest).and_then(|server| server.log.index);
     let index = force.from_snapshot.as_ref().map(|start| start.index).or(index);
-    let (survivors, cluster) = (asked.survivors_that(|_| true).join(", "), asked.cluster.unwrap_or("the cluster"));
+    let survivors = asked.survivors_that(|_| true).join(", ");
+    let cluster = asked.cluster.unwrap_or("the cluster");
     let act = vec![format!("{survivors} will be all of {cluster}.")];
     let last = index.map_or("?".to_owned(), |index| index.to_string());
     let mut details = vec![format!("Newest data: {newest}, up to index {last}.")];

@@ -66,7 +66,8 @@ pub async fn read(
     if !is_elsewhere {
         return SavedServer { has_new_id, old_folder: None };
     }
-    let (host, old) = (host.within(20), |file: &str| file.replacen(data_dir, path, 1));
+    let host = host.within(20);
+    let old = |file: &str| file.replacen(data_dir, path, 1);
     let (state, index) = match log {
         LogAt::Raft(at) => {
             let at = RaftLogAt { path: old(&at.path), state_file: at.state_file.as_deref().map(old) };

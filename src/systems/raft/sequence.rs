@@ -157,7 +157,8 @@ async fn read_saved<D>(host: &InspectedHost<'_>, server: &mut RaftServer<D>) {
 
 /// Reads the traits of a server, and what it has logged during a request that failed beside a leader.
 async fn look_closer<P: RaftProduct>(host: &InspectedHost<'_>, server: &mut Server<P>) {
-    let (subject, profile) = (P::subject(server), &server.profile);
+    let subject = P::subject(server);
+    let profile = &server.profile;
     let files = [profile.cert.as_deref(), profile.ca.as_deref()];
     let has_failed = profile.trouble.request.is_some() && server.leader.is_some();
     let (traits, meanwhile) = tokio::join!(

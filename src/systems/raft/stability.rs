@@ -20,9 +20,12 @@ fn goes_on(ages: &[u64], count: usize) -> bool {
 }
 
 pub fn findings<'a>(servers: impl Iterator<Item = (&'a String, &'a ServerProfile)>) -> Findings {
-    let (mut found, mut winners, mut slow, mut elections) =
-        (Findings::default(), HostSet::new(), HostSet::new(), Vec::new());
-    let (mut late, mut quote) = (HostSet::new(), None);
+    let mut found = Findings::default();
+    let mut winners = HostSet::new();
+    let mut slow = HostSet::new();
+    let mut elections = Vec::new();
+    let mut late = HostSet::new();
+    let mut quote = None;
     for (name, ServerProfile { trouble, disagreement, .. }) in servers {
         if let Some(how) = disagreement.clone() {
             found.add([name.clone()], DisagreementEvidence::Contradicts { how });

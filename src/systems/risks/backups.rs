@@ -81,7 +81,8 @@ impl<'a> BackupPlaces<'a> {
             let why = UnjudgedReason::Backups { host: place.host.name.to_owned(), why: why.to_string() };
             risks.doubt(&[RiskCode::BackupMissing, RiskCode::BackupOld], servers, &why);
         } else if let Some((place, Newest { file, at, age })) = found().min_by_key(|(_, newest)| newest.age) {
-            let (file, host) = (file.clone(), place.host.name.to_owned());
+            let file = file.clone();
+            let host = place.host.name.to_owned();
             risks.add(
                 servers,
                 RiskEvidence::OldBackup { file, host, at: *at, age: *age, max_age: place.max_age, restore },

@@ -56,7 +56,10 @@ pub(super) fn differences(servers: &[RiskSubject<'_>], risks: &mut RiskFindings)
         }
         let Some((usual, others)) = sides.shift_remove_index(0) else { continue };
         for (own, hosts) in sides {
-            let (name, own, usual, others) = (name.to_owned(), own.into(), usual.into(), HostSet::of(others.clone()));
+            let name = name.to_owned();
+            let own = own.into();
+            let usual = usual.into();
+            let others = HostSet::of(others.clone());
             risks.add(hosts, RiskEvidence::Differs { name, is_next, own, usual, others });
         }
     }

@@ -200,8 +200,8 @@ impl RiskEvidence {
                 format!("{voters} voters survive no more failures than {}, and can split in halves.", voters - 1)
             }
             Self::Differs { name, is_next, own, usual, others } => {
-                let (name, place) =
-                    (if name == VERSION { "The version" } else { name }, if *is_next { " on disk" } else { "" });
+                let name = if name == VERSION { "The version" } else { name };
+                let place = if *is_next { " on disk" } else { "" };
                 format!("{name}{place} is `{own}`, but `{usual}` on {others}.")
             }
             Self::OldCopies { days } => format!("Copies that recoveries have kept are over {days} days old."),

@@ -70,7 +70,8 @@ fn limit_suggests_no_repair() {
         let unread = |log: &mut Json| *log = json!({ "state": "unknown", "error": error });
         Recording::of("nomad", "stopped").change("nomad-2", "raft_log", unread).survey()["messages"]["unread"].take()
     };
-    let (slow, large) = (said("too slow: only 140 MiB came within 120 s"), said("too large: refloat gave up"));
+    let slow = said("too slow: only 140 MiB came within 120 s");
+    let large = said("too large: refloat gave up");
     assert!(has(&slow, "140 MiB") && has(&slow, "--patience") && !has(&large, "--patience"), "{slow}");
     assert!(!has(&slow, "epair") && !has(&large, "epair") && has(&said("Permission denied"), "beyond repair"));
 }
@@ -96,7 +97,8 @@ fn limit_of_etcd_suggests_no_repair() {
 #[test]
 fn failed_replay_leads_to_the_database() {
     let skimmed = |log: &mut Json| (log["skimmed"], log["applied"]) = (true.into(), 9.into());
-    let (sound, corrupt) = (stopped_etcd(skimmed, ""), stopped_etcd(skimmed, "walpb: crc mismatch"));
+    let sound = stopped_etcd(skimmed, "");
+    let corrupt = stopped_etcd(skimmed, "walpb: crc mismatch");
     assert!(sound["next"] == "force" && sound.to_string().contains("its long log was read in part"));
     assert!(corrupt["next"] != "force" && has(&corrupt["messages"]["damaged"], "sound database"), "{corrupt}");
 }

@@ -116,7 +116,8 @@ fn nomad([status, eligibility]: [&str; 2], group: &Json) -> Json {
 
 #[test]
 fn nomad_needs_clients_for_its_jobs() {
-    let (ready, down) = (["ready", "eligible"], ["down", "eligible"]);
+    let ready = ["ready", "eligible"];
+    let down = ["down", "eligible"];
     assert_eq!(nomad(["ready", "ineligible"], &json!({ "Queued": 1 }))["state"], "outage");
     let lost = json!({ "Queued": 1, "Lost": 1 });
     assert_eq!(nomad(down, &lost)["state"], "outage");

@@ -134,7 +134,8 @@ fn fence_spares_a_pod_with_a_new_id() {
             json!({ "name": "consul-1", "state": "running", "log": { "servers": old } });
         fence(now, "consul-2", 9, "run-1")["late"]["due"].take()
     };
-    let (same, other) = (&recorded("healthy").survey()["each"]["consul-2"]["node_id"], &json!("other"));
+    let same = &recorded("healthy").survey()["each"]["consul-2"]["node_id"];
+    let other = &json!("other");
     assert_eq!([("listed", other), ("listed", same), ("", other)].map(due), [false, true, true]);
 }
 

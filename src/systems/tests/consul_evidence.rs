@@ -257,7 +257,8 @@ fn id_under_another_name_is_named() {
         let members = body(&json!([{ "Name": name, "Status": 3, "Tags": { "id": id } }]));
         without_vote().like("consul-3", "/v1/agent/members", &members).survey()
     };
-    let (renamed, same) = (found("old"), found("consul-1"));
+    let renamed = found("old");
+    let same = found("consul-1");
     assert!(has(&renamed["messages"]["settings"], "force-leave -prune old") && same["messages"]["settings"] == "");
     assert!(renamed["ways"].as_object().unwrap().values().all(|way| way["recommended"] == false));
 }

@@ -40,7 +40,8 @@ fn newer_snapshot_is_forced_alone() {
 #[test]
 fn snapshot_needs_consent_and_a_second_look() {
     let force = |recording: Recording| recording.inspect(Some("force"), json!({ "lost": ["nomad-1", "nomad-3"] }));
-    let (asked, store) = (r#"{"raft_log":{"path":"/var/lib/nomad/server/raft"}}"#, "/var/lib/nomad/server/raft/wal");
+    let asked = r#"{"raft_log":{"path":"/var/lib/nomad/server/raft"}}"#;
+    let store = "/var/lib/nomad/server/raft/wal";
     let found = force(with_snapshot(52).change("nomad-2", asked, |answer| answer["store"] = "wal".into()));
     assert_says(&found["refusal"], "give up all later writes, add `-p discard_data=true`");
     assert_eq!([&found["forced"]["moves"][0]["from"], &found["forced"]["moves"][1]["to"]], [store; 2]);
@@ -62,7 +63,8 @@ fn fenced_copy_is_named_before_a_restore() {
     let bare = bare.add("nomad-1", "raft.sh", &printed(r#"{ "term": 0, "index": 0 }"#));
     assert_says(&bare.survey()["messages"]["no_data"], "restore a backup");
     assert_says(&bare.survey()["messages"]["no_data"], "nomad-3: fenced copies not compared");
-    let (used, aside) = ("/var/lib/nomad/server/raft", "/var/lib/nomad/server/raft.fenced-01");
+    let used = "/var/lib/nomad/server/raft";
+    let aside = "/var/lib/nomad/server/raft.fenced-01";
     let backups = printed("/d.before-01.tar.gz\n/d.before-02.tar.gz.part");
     let said =
         &bare.clone().add("nomad-2", &format!("fenced.sh {used} /var/lib/nomad/server"), &backups).survey()["messages"];

@@ -10,7 +10,8 @@ const LATER: &str = "01mbd4ayd2a8001aqw9hbh0f7c";
 /// A healthy cluster whose first server has a note that gives up the ID of the second.
 fn noted(system: &str) -> (Recording, String) {
     let healthy = Recording::of(system, "healthy");
-    let (hosts, found) = (healthy.hosts(), healthy.survey());
+    let hosts = healthy.hosts();
+    let found = healthy.survey();
     let id = |n: usize| &found["each"][&hosts[n]]["reading"]["id"];
     let note =
         json!({ "run": RUN, "kept": id(0), "entry": { "term": 2, "index": 5 }, "checksums": [], "lost": [id(1)] });

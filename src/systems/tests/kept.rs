@@ -65,8 +65,8 @@ impl Scene {
     fn recording(&self) -> Recording {
         let mut recording = Recording::of(self.system, "healthy");
         for (n, host) in recording.hosts().iter().enumerate() {
-            let (path, form) =
-                (format!("/d/log.{}-{RUN}", self.kind), if self.system == "etcd" { "etcd" } else { "log" });
+            let path = format!("/d/log.{}-{RUN}", self.kind);
+            let form = if self.system == "etcd" { "etcd" } else { "log" };
             let (copy, since) = if self.holders.contains(&n) {
                 (format!("copy {MADE} 8 {path}\n{form} {path}\n"), MADE)
             } else {

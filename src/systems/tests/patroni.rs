@@ -94,7 +94,8 @@ impl PatroniScene {
     pub fn played(&self) -> Recording {
         let answer = |body: &Json| json!({ "status": 200, "body": body.to_string() });
         let listed = |(name, member): (&String, &Json)| {
-            let (role, lag) = (&member["role"], &member["lag"]);
+            let role = &member["role"];
+            let lag = &member["lag"];
             let api = format!("http://{name}:8009/patroni");
             json!({ "name": name, "host": name, "api_url": api, "role": role, "lag": lag })
         };

@@ -116,7 +116,8 @@ fn runs_ask_for_none() {
 #[test]
 fn missing_answers_rule_nothing_out() {
     for system in SYSTEMS {
-        let (all, host) = (recorded(system), format!("{system}-1"));
+        let all = recorded(system);
+        let host = format!("{system}-1");
         let unchecked = lines(&all, "unchecked");
         for code in ["disk_nearly_full", "start_would_fail"] {
             assert!(unchecked.iter().any(|line| line.starts_with(&format!("{code} {host}"))), "{unchecked:#?}");
@@ -332,7 +333,8 @@ fn with_backups(system: &str, ages: [Result<Option<i64>, ()>; 3], max_age: &str)
 
 #[test]
 fn one_recent_backup_is_enough() {
-    let (none, aged) = (Ok(None), |hours| Ok(Some(hours)));
+    let none = Ok(None);
+    let aged = |hours| Ok(Some(hours));
     for system in SYSTEMS {
         assert_only(&with_backups(system, [none; 3], ""), "backup_missing");
     }

@@ -194,7 +194,8 @@ fn named_client_is_examined() {
             .like("nomad-1", "/v1/node/n1", &body(&json!({ "Status": status })))
             .survey()
     };
-    let (ready, down) = (survey("ready"), survey("down"));
+    let ready = survey("ready");
+    let down = survey("down");
     assert_eq!(json!([ready["state"], ready["table"][3]["running"]]), json!(["healthy", true]));
     assert_eq!(down["state"], "degraded");
     assert_has(&down["messages"]["clients"], "web-1 runs, and the servers count it as down");

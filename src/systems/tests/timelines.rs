@@ -68,7 +68,8 @@ impl Disk {
 
 /// The results of each event on one disk: a commit, a checkpoint, a step back in time, a fence, streaming, a promotion.
 fn events(disk: &Disk, all: &[Disk]) -> Vec<Disk> {
-    let (last, latest) = (disk.last(), all.iter().map(|disk| disk.last().timeline).max().unwrap());
+    let last = disk.last();
+    let latest = all.iter().map(|disk| disk.last().timeline).max().unwrap();
     let id = (0..3)
         .find(|id| all.iter().flat_map(|disk| &disk.log).all(|record| (record.at, record.id) != (last.at + 10, *id)))
         .unwrap();
@@ -98,7 +99,8 @@ fn events(disk: &Disk, all: &[Disk]) -> Vec<Disk> {
 
 /// The same, and a primary may remove its old WAL, or be reset with or without the loss of its last record.
 fn events_that_lose_wal(disk: &Disk, all: &[Disk]) -> Vec<Disk> {
-    let (mut next, last) = (events(disk, all), disk.last());
+    let mut next = events(disk, all);
+    let last = disk.last();
     if disk.part == Part::Leads && last.timeline == 1 {
         let first = Record { at: last.at + 10, id: RESET, commit: false, ..last };
         let reset = |kept| Disk { log: [&disk.log[..kept], &[first]].concat(), oldest: first.at, ..*disk };
@@ -173,7 +175,8 @@ impl World<'_> {
     }
 
     fn reading(&self, n: usize) -> PostgresServer {
-        let (disk, now) = (&self.disks[n], self.now[n]);
+        let disk = &self.disks[n];
+        let now = self.now[n];
         let mut server =
             PostgresServer { name: n.to_string(), addresses: vec![n.to_string()], ..PostgresServer::default() };
         (server.reachable, server.crashed, server.ids_left) =
@@ -206,8 +209,8 @@ impl World<'_> {
     /// The readings, with only those marks that the advice asks for.
     fn readings(&self) -> Vec<PostgresServer> {
         let mut servers: Vec<PostgresServer> = (0..self.now.len()).map(|n| self.reading(n)).collect();
-        let (view, mark) =
-            (PostgresView::of(&servers, &[]), |of: &ServerSet<'_>, at| self.disks[number(of.one())].mark(at));
+        let view = PostgresView::of(&servers, &[]);
+        let mark = |of: &ServerSet<'_>, at| self.disks[number(of.one())].mark(at);
         let marks = view.all.each(|server| {
             let head = view.ask_head.has(server).then(|| mark(&view.head, sample(view.head.one(), server).0));
             (head, view.ask_newest.has(server).then(|| mark(&view.newest, server.last_commit)))
@@ -222,7 +225,8 @@ impl World<'_> {
     fn check(&self, rule: &mut impl FnMut(&'static str, bool)) {
         let servers = self.readings();
         let view = PostgresView::of(&servers, &[]);
-        let (advice, disk) = (advise(&view), |server: &PostgresServer| &self.disks[number(server)]);
+        let advice = advise(&view);
+        let disk = |server: &PostgresServer| &self.disks[number(server)];
         let writers = self.those(|disk, now| disk.part == Part::Leads && now == Now::Runs);
         // a failover has given up the writes of a fenced server
         let losers = |to: &Disk| self.those(|disk, _| disk.part != Part::Fenced && !to.has_writes_of(disk));
@@ -296,7 +300,9 @@ impl World<'_> {
 
 /// Returns how many rules have applied.
 fn check(size: usize, length: usize, thorough: bool, events: Events) -> usize {
-    let (mut applied, mut broken, mut count) = (BTreeSet::new(), BTreeMap::new(), 0);
+    let mut applied = BTreeSet::new();
+    let mut broken = BTreeMap::new();
+    let mut count = 0;
     let mut pasts = Vec::from_iter(pasts(size, length, events));
     pasts.sort_by_key(|disks| disks.iter().map(|disk| disk.log.len()).sum::<usize>());
     for disks in &pasts {

@@ -175,7 +175,8 @@ fn assert_says(found: &Json, cause: &str, words: &str) {
 #[test]
 fn seal_migration_has_a_next_step() {
     let migrating = |recording| with_status(recording, r#""migration":false"#, r#""migration":true"#).survey();
-    let (waiting, begun) = (migrating(sealed()), migrating(vault("healthy")));
+    let waiting = migrating(sealed());
+    let begun = migrating(vault("healthy"));
     assert_eq!(json!([waiting["state"], waiting["ways"]["start"]["recommended"]]), json!(["outage", false]));
     assert_says(&waiting, "unsupported", "unseal -migrate");
     assert_eq!(begun["state"], "degraded");

@@ -91,7 +91,8 @@ fn new_start_with_own_settings_is_named() {
 #[test]
 fn quoted_result_comes_with_its_reason() {
     let remarks = |count: u32| {
-        let (result, reason) = ("core: setup failed", "core: no audit file: permission denied");
+        let result = "core: setup failed";
+        let reason = "core: no audit file: permission denied";
         let group = |text, count| json!({ "text": text, "count": count, "first_seconds": 30, "last_seconds": 2 });
         let exit = json!({ "failed": false, "errors": [result], "groups": [group(result, 63), group(reason, count)] });
         let sick = Recording::of("consul", "healthy").change("consul-1", "raft.sh", |answer| *answer = Json::Null);

@@ -54,7 +54,8 @@ pub(super) fn add(causes: &mut RaftFindings<'_, VaultDetails>) {
     let holder = servers.iter().filter(|server| !server.own.unsealed).find(is_followed);
     let standbys = servers.iter().filter(|server| server.is_in(&waiting));
     let clocks: Vec<_> = standbys.map(since_consul_works).chain([holder.and_then(since_lost)]).collect();
-    let (limit, holder) = (limit(servers), holder.map(|server| server.name.clone()));
+    let limit = limit(servers);
+    let holder = holder.map(|server| server.name.clone());
     let end = match clocks.iter().flatten().min() {
         Some(&seconds) if seconds < limit => WaitEvidence::ElectionEnds { seconds_left: limit - seconds },
         Some(&seconds) if !clocks.contains(&None) => {

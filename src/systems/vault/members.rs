@@ -39,7 +39,8 @@ async fn in_catalog(
     server: &VaultServer,
 ) -> Option<impl Iterator<Item = KnownMember> + use<>> {
     let service = server.own.consul.as_ref()?.service.as_deref().unwrap_or("vault");
-    let (client, path) = (server.consul(&host.within(2))?, format!("/v1/catalog/service/{service}?stale"));
+    let client = server.consul(&host.within(2))?;
+    let path = format!("/v1/catalog/service/{service}?stale");
     let all: Vec<Listed> = client.get("consul", &path).await.and_then(HttpAnswer::json).ok()?;
     // several servers may use one agent, whose node then has no name of theirs
     let member = |listed: Listed| match listed.service_address {
@@ -60,7 +61,8 @@ impl MemberFinder for Vault {
             .into_iter()
             .flat_map(configuration)
             .map(|member| KnownMember { name: member.id.clone(), ..member });
-        let (mut members, sources) = (members.collect::<Vec<_>>(), settings::sources(&own.1));
+        let mut members = members.collect::<Vec<_>>();
+        let sources = settings::sources(&own.1);
         members.extend(in_catalog(&own.0, &server).await.into_iter().flatten());
         let seal =
             ask_if(server.own.seal == "transit", seal::address(&own.0, &sources, &server.own.settings.launch)).await;

@@ -177,7 +177,8 @@ fn checked(servers: &VaultServers) -> ServiceChecks {
 }
 
 pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut VaultOutputs) -> Findings {
-    let (mut input, mut found) = (input(servers), servers.stability());
+    let mut input = input(servers);
+    let mut found = servers.stability();
     kept::findings(&PRODUCT, servers, &mut found);
     input.concerns.extend(found.concerns());
     cluster.advice = quorum::advise(&input);

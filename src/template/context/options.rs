@@ -65,7 +65,8 @@ impl<'a> Options<'a> {
 
     /// The words that are neither options nor their values.
     pub fn operands(self) -> Vec<&'a str> {
-        let (mut all, mut rest) = (Vec::new(), self.rest());
+        let mut all = Vec::new();
+        let mut rest = self.rest();
         while let Some((first, words)) = rest.split_first() {
             all.push(first.text.as_str());
             rest = Self { words, ..self }.rest();

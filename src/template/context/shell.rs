@@ -700,7 +700,8 @@ impl Lexer {
             let mut continued = false;
             loop {
                 let mut line = String::new();
-                let (first, from) = (self.at, self.place());
+                let first = self.at;
+                let from = self.place();
                 let mut ended = false;
                 while let Some(item) = self.peek(0) {
                     if !heredoc.quoted && !line.ends_with('\\') {
@@ -743,7 +744,8 @@ impl Lexer {
 
     /// The substitutions in one line of a here-document; none if one goes on in the next line.
     fn substitutions_in(&self, line: Range<usize>) -> Vec<Substitution> {
-        let (items, places) = (self.items[line.clone()].to_vec(), self.places[line].to_vec());
+        let items = self.items[line.clone()].to_vec();
+        let places = self.places[line].to_vec();
         let mut inner = Self { items, places, depth: self.depth, ..Self::default() };
         while let Some(item) = inner.peek(0) {
             match item {

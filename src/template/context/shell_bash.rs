@@ -61,7 +61,8 @@ impl Lexer {
         let Some(Item::Char(c @ ('&' | '|' | '<' | '>' | '{' | '('))) = self.items.get(self.at).copied() else {
             return;
         };
-        let (next, word) = (self.ahead(REACH), command.word());
+        let next = self.ahead(REACH);
+        let word = command.word();
         let is_second = self.at > 0 && self.items[self.at - 1] == Item::Char(c);
         match c {
             '(' if word.ends_with('=') => self.bash.push((self.place()..self.place() + 1, format!("{word}(…)"))),

@@ -53,7 +53,8 @@ pub(super) const TESTS: &str = "[ [[ cmp command diff getent grep hash id pgrep 
 
 /// The programs of a command, and whether another one comes from a variable.
 fn programs(words: &[ShellWord]) -> (Vec<String>, bool) {
-    let (mut names, mut own) = (Vec::new(), 0);
+    let mut names = Vec::new();
+    let mut own = 0;
     for word in words.iter().filter(|word| !word.is_assignment() && word.text != "exec").map(|word| word.text.as_str())
     {
         if word.starts_with('-') || is_among(SYNTAX, word) {

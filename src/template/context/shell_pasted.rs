@@ -44,7 +44,8 @@ impl Leftover {
     }
 
     fn placeholder(found: &Placeholder<'_>, source: &str) -> Self {
-        let (message, name) = (format!("`{}` is a placeholder", &source[found.range.clone()]), found.name());
+        let message = format!("`{}` is a placeholder", &source[found.range.clone()]);
+        let name = found.name();
         let instead = format!("{{{{params.{name}}}}}");
         let advice = format!("declare the param `{name}`, and ");
         Self { advice, ..Self::new("pasted-placeholder", found.range.clone(), message, &instead) }
@@ -131,7 +132,8 @@ impl ShellScript {
     fn characters(&self) -> impl Iterator<Item = Leftover> {
         let suspects = self.source.char_indices().filter(|(_, c)| invisible(*c).is_some() || is_typographic(*c));
         suspects.take(MOST).filter_map(|(at, c)| {
-            let (before, after) = (&self.source[..at], &self.source[at + c.len_utf8()..]);
+            let before = &self.source[..at];
+            let after = &self.source[at + c.len_utf8()..];
             let counts = match invisible(c) {
                 Some((_, "")) => self.is_code(at),
                 Some(_) => self.is_bare(at),
@@ -249,9 +251,11 @@ fn problems(source: &str, mut all: Vec<Leftover>) -> Vec<TemplateProblem> {
     all.sort_by_key(|found| found.range.start);
     all.dedup_by(|later, earlier| later.range.start < earlier.range.end);
     let line_of = |found: &Leftover| source[..found.range.start].rfind('\n').map_or(0, |at| at + 1);
-    let (mut problems, mut last) = (Vec::new(), "");
+    let mut problems = Vec::new();
+    let mut last = "";
     for of_line in all.chunk_by(|one, other| line_of(one) == line_of(other)) {
-        let (mut line, mut at) = (String::new(), line_of(&of_line[0]));
+        let mut line = String::new();
+        let mut at = line_of(&of_line[0]);
         for found in of_line {
             line.extend([&source[at..found.range.start], &found.instead]);
             at = found.range.end;

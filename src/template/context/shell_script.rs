@@ -90,7 +90,8 @@ impl Lexer {
             next if next.starts_with(')') => End::Close,
             _ => End::Line,
         };
-        let (words, targets) = (command.words.clone(), command.targets.clone());
+        let words = command.words.clone();
+        let targets = command.targets.clone();
         self.read.push(Read { words, targets, next: self.ahead(2), is_nested: self.depth > 1 });
         self.simple.push(Simple {
             words: command.words(),
@@ -160,8 +161,10 @@ impl ShellScript {
         let is_lost = lexer.is_lost() || lexer.bash.iter().any(|(_, what)| what == "$'") && source.contains(r"\'");
         let Lexer { simple, read, habits, bash, expansions, comments, bare, quotes, tokens, .. } = lexer;
         let outline = if is_lost { None } else { outline(&tokens) };
-        let (source, commands) = (source.to_owned(), without_patterns(simple));
-        let (leftovers, all_calls) = (OnceLock::new(), OnceLock::new());
+        let source = source.to_owned();
+        let commands = without_patterns(simple);
+        let leftovers = OnceLock::new();
+        let all_calls = OnceLock::new();
         Self { source, commands, read, habits, bash, expansions, comments, bare, quotes, outline, leftovers, all_calls }
     }
 
@@ -213,7 +216,8 @@ impl ShellScript {
             }
         }
         for command in &self.commands {
-            let (name, words) = (command.name(), command.call());
+            let name = command.name();
+            let words = command.call();
             let is_command = |word: &&ShellWord| !word.quoted && (word.text == name || is_among(COMMON, &word.text));
             let arguments = words.windows(2).take_while(|pair| !is_among(WRAPPERS, pair[0].program()));
             let arguments = arguments.enumerate().filter(|(n, pair)| !is_argument(&words[..=*n], &pair[1].text));

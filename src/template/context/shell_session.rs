@@ -33,7 +33,8 @@ pub fn session(text: &str, is_terminal: bool) -> Option<Vec<SessionLine<'_>>> {
     if !of_user && !is_of_root(text, is_terminal) {
         return None;
     }
-    let (mut open, mut has_begun) = (Open::default(), false);
+    let mut open = Open::default();
+    let mut has_begun = false;
     let read = |line| {
         let begins = if of_user { prompt(line) } else { root_prompt(line) };
         let length = match begins {
@@ -183,7 +184,8 @@ impl Open {
 
     /// The line without its comment, and with a letter for each quoted text.
     fn outside_quotes(&mut self, line: &str) -> String {
-        let (mut bare, mut chars) = (String::new(), line.chars());
+        let mut bare = String::new();
+        let mut chars = line.chars();
         while let Some(c) = chars.next() {
             match (self.quote, c) {
                 (None | Some('"'), '\\') => _ = chars.next(),

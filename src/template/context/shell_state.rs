@@ -60,7 +60,8 @@ impl Lexer {
             return;
         }
         let next = self.ahead(REACH);
-        let (start, places) = (self.place(), &self.places[self.at..]);
+        let start = self.place();
+        let places = &self.places[self.at..];
         let mut keep = |name: &str, length: usize, has_default: bool| {
             let variable = NameMention { name: name.to_owned(), range: start..places[length - 1] + 1 };
             self.expansions.push(Expansion { variable, has_default });
@@ -101,7 +102,8 @@ impl ShellScript {
     pub fn state(&self) -> ShellState {
         let mut state = ShellState::default();
         // each variable with the place from which it has its value
-        let (mut known, mut reads) = (Vec::<(&str, usize)>::new(), Vec::new());
+        let mut known = Vec::<(&str, usize)>::new();
+        let mut reads = Vec::new();
         for command in &self.commands {
             let mention = |word: &ShellWord, name: &str| NameMention { name: name.to_owned(), range: self.place(word) };
             for word in assignments(command) {

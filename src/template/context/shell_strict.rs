@@ -217,7 +217,8 @@ impl Rewriter<'_> {
 
     /// Whether any exit code but 0 of this chain is a failure. A compound command is judged inside.
     fn fails_by_its_code(&self, chain: &Chain) -> bool {
-        let (last, before) = (chain.last(), chain.pipelines.iter().zip(&chain.joins));
+        let last = chain.last();
+        let before = chain.pipelines.iter().zip(&chain.joins);
         let mut before_and = before.filter(|(_, join)| !join.is_or).map(|(pipeline, _)| pipeline);
         let may_be_false = before_and.any(|one| self.questions.is_condition(one) || last.last().takes_the_answer());
         !chain.in_background && !last.is_negated && last.last().kind == MemberKind::Simple && !may_be_false
@@ -288,8 +289,8 @@ impl Rewriter<'_> {
             }
             if is_wrapped {
                 let said = self.ending_in_pipe(pipeline, member, place).map(|end| report(member, "in a pipe", end));
-                let (said, code) =
-                    (said.as_deref().unwrap_or(SILENT), harmless_code(member, &pipeline.members[n + 1..]));
+                let said = said.as_deref().unwrap_or(SILENT);
+                let code = harmless_code(member, &pipeline.members[n + 1..]);
                 self.insert(member.range.end, format!(" ); refloat_piped {said} {code} )"));
             }
         }

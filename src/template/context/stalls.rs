@@ -92,7 +92,8 @@ fn of_containers(program: &str, words: &[ShellWord]) -> Option<Found> {
 fn interactive(program: &str, words: &[ShellWord]) -> Option<Found> {
     const EDIT: &str = "use the step `edit` or `file`";
     let options = |with_value| Options::of(words, with_value);
-    let (plain, operands) = (options(""), options("").operands());
+    let plain = options("");
+    let operands = options("").operands();
     let first = operands.first().copied().unwrap_or_default();
     let prompt = |cause, instead| Some((StallKind::Prompt, cause, instead));
     match program {
@@ -155,7 +156,8 @@ fn interactive(program: &str, words: &[ShellWord]) -> Option<Found> {
 
 fn endless(program: &str, words: &[ShellWord]) -> Option<Found> {
     let options = |with_value| Options::of(words, with_value);
-    let (plain, operands) = (options(""), options("").operands());
+    let plain = options("");
+    let operands = options("").operands();
     let numbers = operands.iter().rev().take_while(|word| word.parse::<u32>().is_ok()).count();
     let (cause, instead) = match program {
         "tail" if options("-c -n -s").has("-f -F --follow") && !plain.has("--pid") => {

@@ -67,9 +67,11 @@ pub(crate) fn or_null(found: Result<Value, EvalError>, path: &str) -> Result<Val
 /// first letter, digit or plural makes another name: `grpc_port`, `ipv6`, `services`.
 fn is_misspelling(name: &str, key: &str) -> bool {
     let letters = |name: &str| name.to_lowercase().chars().filter(|c| !matches!(c, '_' | '-')).collect::<Vec<_>>();
-    let (name, key) = (letters(name), letters(key));
+    let name = letters(name);
+    let key = letters(key);
     let same = name.iter().zip(&key).take_while(|(a, b)| a == b).count();
-    let (one, other) = (&name[same..], &key[same..]);
+    let one = &name[same..];
+    let other = &key[same..];
     if [one, other].iter().any(|rest| rest.first().is_some_and(|letter| !letter.is_alphabetic())) {
         return false;
     }

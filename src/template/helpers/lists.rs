@@ -40,7 +40,8 @@ pub(super) fn range(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 /// A part of a list or a text, without its end. Negative positions count from the end, and none is out of range.
 pub(super) fn slice(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let (from, to) = (int_arg(args, 1)?, int_arg(args, 2)?);
+    let from = int_arg(args, 1)?;
+    let to = int_arg(args, 2)?;
     let part = |len: usize| {
         let place = |n: i128| {
             let far = usize::try_from(n.unsigned_abs()).map_or(len, |far| far.min(len));
@@ -197,7 +198,8 @@ pub(super) fn join(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 pub(super) fn minus(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let pair = cx.pair(args);
-    let (all, without) = (list_arg(args, 0)?, Lookup::new(list_arg(&pair, 1)?));
+    let all = list_arg(args, 0)?;
+    let without = Lookup::new(list_arg(&pair, 1)?);
     let mut kept = Vec::new();
     for (element, compared) in all.iter().zip(list_arg(&pair, 0)?) {
         if !without.has(compared)? {
@@ -229,7 +231,8 @@ pub(super) fn subset(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 pub(super) fn same_set(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let args = &cx.pair(args);
-    let (a, b) = (list_arg(args, 0)?, list_arg(args, 1)?);
+    let a = list_arg(args, 0)?;
+    let b = list_arg(args, 1)?;
     Ok((within(a, b)? && within(b, a)?).into())
 }
 

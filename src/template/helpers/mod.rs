@@ -100,7 +100,8 @@ impl Cx<'_> {
     /// final newline, unless the other was written with one. Two outputs both lose it.
     fn compared(&self, (i, a): (usize, &Value), (j, b): (usize, &Value)) -> (Value, Value) {
         let side = |own, value: &Value, others, other: &Value| {
-            let (own, others) = ((self.origin)(own), (self.origin)(others));
+            let own = (self.origin)(own);
+            let others = (self.origin)(others);
             let is_exact = if own > others { other.as_line() != *other } else { own != Origin::Output };
             if is_exact { value.clone() } else { value.as_line() }
         };

@@ -29,7 +29,9 @@ pub(super) fn trim(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 }
 
 pub(super) fn replace(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let (all, from, to) = (text_arg(args, 0)?, text_arg(args, 1)?, text_arg(args, 2)?);
+    let all = text_arg(args, 0)?;
+    let from = text_arg(args, 1)?;
+    let to = text_arg(args, 2)?;
     if from.is_empty() {
         return Err(Fault::Bad("the string to replace is empty".to_owned()));
     }
@@ -55,7 +57,8 @@ pub(super) fn snake(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 }
 
 pub(super) fn split(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let (all, separator) = (text_arg(args, 0)?, text_arg(args, 1)?);
+    let all = text_arg(args, 0)?;
+    let separator = text_arg(args, 1)?;
     if separator.is_empty() {
         return Err(Fault::Bad("the separator is empty".to_owned()));
     }
@@ -76,7 +79,8 @@ pub(super) fn starts_with(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 /// Except in a literal, the ending may also stand before the final newline.
 pub(super) fn ends_with(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let (all, ending) = (text_arg(args, 0)?, needle(args)?);
+    let all = text_arg(args, 0)?;
+    let ending = needle(args)?;
     Ok((all.ends_with(ending) || (cx.origin)(0) != Origin::Literal && without_newline(all).ends_with(ending)).into())
 }
 
@@ -106,7 +110,8 @@ pub(super) fn contains(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 /// Except in a literal, `$` also matches before the final newline.
 pub(super) fn matches(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let (all, source) = (text_arg(args, 0)?, needle(args)?);
+    let all = text_arg(args, 0)?;
+    let source = needle(args)?;
     let line = ((cx.origin)(0) != Origin::Literal).then(|| args[0].as_line());
     let is_match = |regex: &regex::Regex| {
         regex.is_match(all) || line.as_ref().and_then(Value::as_str).is_some_and(|line| regex.is_match(line))

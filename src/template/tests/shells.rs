@@ -189,7 +189,8 @@ fn a_value_behind_a_redirection_is_the_name_of_the_file() {
             writeln!(script, "{rendered}").expect("a string takes it");
             want.push(format!("{n}-{value}").into_bytes());
         }
-        let (path, work) = (folder.path().join("script"), folder.path().join("work"));
+        let path = folder.path().join("script");
+        let work = folder.path().join("work");
         std::fs::write(&path, script).expect("the script is written");
         std::fs::create_dir(&work).expect("a folder");
         let output = Command::new(shell[0])

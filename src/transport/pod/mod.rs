@@ -54,7 +54,8 @@ impl PodContainer {
 
     /// The rights that a stop and a start need, and that the user lacks.
     pub async fn missing_rights(&self) -> Vec<String> {
-        let (pod, mut missing) = (format!("pods/{}", self.0.name), Vec::new());
+        let pod = format!("pods/{}", self.0.name);
+        let mut missing = Vec::new();
         for (verb, part) in [("patch", ""), ("update", "ephemeralcontainers")] {
             let words = ["auth", "can-i", verb, &pod, &format!("--subresource={part}")];
             if self.kubectl(&words, "").await.is_err_and(|PodError(said)| said == "no" || said.starts_with("no - ")) {
@@ -121,7 +122,8 @@ impl PodContainer {
             }
             name
         };
-        let (end, mut status) = (Instant::now() + START, status.clone());
+        let end = Instant::now() + START;
+        let mut status = status.clone();
         while !status.runs(&name) {
             if Instant::now() >= end {
                 return Err(PodError(format!("the container {name} has not started within {}s", START.as_secs())));
@@ -148,7 +150,8 @@ impl PodContainer {
     /// Connects to a port on the pod's loopback. The connection ends with the process.
     pub(super) async fn forward(&self, port: &str) -> Result<(TcpStream, Child), PodError> {
         let mut child = self.spawn(&["port-forward", "--address=127.0.0.1", &self.0.name, &format!(":{port}")])?;
-        let (mut line, failed) = (String::new(), |error: std::io::Error| PodError(error.to_string()));
+        let mut line = String::new();
+        let failed = |error: std::io::Error| PodError(error.to_string());
         if let Some(stdout) = &mut child.stdout {
             let read = timeout(CALL, BufReader::new(stdout).read_line(&mut line)).await;
             read.map_err(|late| failed(late.into()))?.map_err(failed)?;

@@ -25,7 +25,8 @@ impl PodContainer {
         }
         self.stand_in(&status).await?;
         self.set_image(&status, &format!("{}{STOPPED}", status.image())).await?;
-        let (uid, mut due) = (status.uid().to_owned(), kill_after.map(|after| Instant::now() + after));
+        let uid = status.uid().to_owned();
+        let mut due = kill_after.map(|after| Instant::now() + after);
         link.reenter().await.map_err(|error| PodError(error.to_string()))?;
         // the kubelet may have started it once more before it saw the order
         let mut looks = 0;
@@ -53,7 +54,8 @@ impl PodContainer {
             self.set_image(&status, status.image()).await?;
         }
         let ending = (status.run() == ContainerState::Stopping).then(|| status.instance().to_owned());
-        let (end, mut seen) = (status.end()["containerID"].clone(), None::<(String, Instant)>);
+        let end = status.end()["containerID"].clone();
+        let mut seen = None::<(String, Instant)>;
         loop {
             status = self.status().await?;
             let last = &status.end()["containerID"];

@@ -273,7 +273,8 @@ mod tests {
 
     #[test]
     fn only_the_mark_means_stopped() {
-        let (stopped, running) = (format!("db:1{STOPPED}"), json!({ "running": {} }));
+        let stopped = format!("db:1{STOPPED}");
+        let running = json!({ "running": {} });
         assert_eq!(status(looping()).to_string(), "CrashLoopBackOff on node n1 after 4 restarts");
         assert_eq!(status(looping()).run(), ContainerState::Waiting);
         assert_eq!(status(pod("db:1", &running)).run(), ContainerState::Running);

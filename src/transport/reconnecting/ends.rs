@@ -65,7 +65,8 @@ impl ReconnectingLink {
             }
         }
         if !told && claims != ClaimCleanup::Keep {
-            let (waiter, mut states) = (self.line.wait(), self.line.watch());
+            let waiter = self.line.wait();
+            let mut states = self.line.watch();
             let _ = timeout(HURRY, states.wait_for(|state| matches!(state, State::Up(_)))).await;
             drop(waiter);
             if let State::Up(link) = self.line.state() {

@@ -61,7 +61,8 @@ impl RunnerLink {
             && !matches!(locked, LockResult::Held(_))
         {
             // a run that has stopped holds no lock, and may have left its record
-            let (other, own) = (word(&format!("{folder}/{run}")), word(&format!("{folder}/{}", self.pool.run())));
+            let other = word(&format!("{folder}/{run}"));
+            let own = word(&format!("{folder}/{}", self.pool.run()));
             let is_open = if matches!(locked, LockResult::Over { .. }) { "true" } else { r#"[ -f "$d/record.json" ]"# };
             let script = format!("rm -f {own}/taken.kept; d={other}; {is_open} || exit 0; f=$d/taken.kept; {WRITE}");
             // a full disk must not keep a run from taking over
@@ -122,7 +123,8 @@ fn parse(answer: &CommandAnswer) -> Result<LockListing, LinkError> {
     if answer.exit != 0 || answer.timed_out || answer.cut_stdout {
         return Err(LinkError::Unknown { reason: "its locks cannot be read".into(), begun: false, restarted: false });
     }
-    let (mut locks, text) = (LockListing::default(), String::from_utf8_lossy(&answer.stdout));
+    let mut locks = LockListing::default();
+    let text = String::from_utf8_lossy(&answer.stdout);
     let mut folder = "";
     for (kind, rest) in text.lines().filter_map(|line| line.split_once(' ')) {
         match (kind, &rest.splitn(3, ' ').collect::<Vec<_>>()[..]) {

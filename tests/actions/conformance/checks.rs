@@ -334,7 +334,8 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
     for (n, tried) in TRIED.iter().enumerate().filter(|(_, tried)| runit || tried.key != "service") {
         let text = tried.value.replace("OUT", &out.display().to_string()).replace("PORT", &port.to_string());
         let action = decode(tried.key, &text);
-        let (before, counts) = (picture(&out), link.counts());
+        let before = picture(&out);
+        let counts = link.counts();
         let ready = action.prepare(&cx).unwrap_or_else(|error| panic!("{text}: {error}"));
         assert_eq!(link.counts(), counts, "{text}: to prepare is to ask nothing");
         for _ in 0..2 {

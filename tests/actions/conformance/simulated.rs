@@ -262,7 +262,8 @@ async fn apply(ready: &dyn PreparedAction, link: &Counting, unit: &str) -> Strin
 }
 
 async fn undo(ready: &dyn PreparedAction, link: &Counting, unit: &str) -> String {
-    let (writer, of) = (HostWriter::new(link, permit(&format!("{unit} undone"))), permit(unit));
+    let writer = HostWriter::new(link, permit(&format!("{unit} undone")));
+    let of = permit(unit);
     ended(ready.undo(&writer, &[*of.key()]).await)
 }
 
@@ -357,7 +358,8 @@ fn sent_by_the_sources() -> BTreeSet<String> {
     let sends = Regex::new(
         r#"(?:call: |Script::new\(\s*)"([a-z-]+)"|\("([a-z][a-z-]*)", (?:[A-Z]{2,}\b|&script\b|"cat )|script\(\("([a-z-]+)""#,
     );
-    let (sends, mut names) = (sends.expect("a pattern"), BTreeSet::new());
+    let sends = sends.expect("a pattern");
+    let mut names = BTreeSet::new();
     let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
     while let Some(folder) = folders.pop() {
         for path in fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path()) {
@@ -444,7 +446,8 @@ async fn what_cannot_be_asked_is_simulated() {
     let real = LocalTransport::through(options, &enter).connect(&host(TransportKind::Local)).await.expect("a link");
     let world = format!("ports: {{ {port}: forbidden }}");
     let simulated = host_of(&world).connect(&host(TransportKind::Local)).await.expect("a link");
-    let (real, simulated) = (Counting::new(real), Counting::new(simulated));
+    let real = Counting::new(real);
+    let simulated = Counting::new(simulated);
     for question in [format!("port: {port}"), format!("http: http://127.0.0.1:{port}/")] {
         let wanted = ask(&question, &real, &StepLogin::default()).await;
         let wanted = wanted.replace("`unshare` makes no connections", "its sshd forbids forwarding");

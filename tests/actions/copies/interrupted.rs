@@ -13,7 +13,8 @@ use crate::support::{tier, until};
 /// The hosts are two sshds, and the destination has an old file.
 fn over_ssh() -> Option<(Copies, [Sshd; 2])> {
     tier("sshd", available()).then(|| {
-        let (env, sshds) = (Copies::new(ONE), [Sshd::start(""), Sshd::start("")]);
+        let env = Copies::new(ONE);
+        let sshds = [Sshd::start(""), Sshd::start("")];
         env.hosts(sshds.each_ref().map(|sshd| {
             json!({ "address": "127.0.0.1", "port": sshd.port, "connect": { "ssh_config": sshd.path("ssh_config") } })
         }));

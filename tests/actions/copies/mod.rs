@@ -225,7 +225,8 @@ fn a_written_checksum_must_be_that_of_the_source() {
         "{}params: {{ sum: {{ type: string }} }}\n",
         ONE.replace("to/f", "to/f, sha256: \"{{params.sum}}\"")
     ));
-    let (right, wrong) = (Digest::of(&env.content), Digest::of("other"));
+    let right = Digest::of(&env.content);
+    let wrong = Digest::of("other");
     for verb in [CHECK, RUN] {
         let said = env.says(&format!("{verb} -p sum={wrong}"));
         assert!(!said.success() && said.all().contains(&right.to_string()), "{said:?}");
@@ -383,6 +384,7 @@ fn memory_does_not_grow_with_the_file() {
         assert_eq!(fs::metadata(env.path("out/to/f")).expect("a file").len(), size);
         env.read("out/peak.kib").trim().parse::<u64>().expect("a number")
     };
-    let (small, large) = (peak_for(1 << 20), peak_for(96 << 20));
+    let small = peak_for(1 << 20);
+    let large = peak_for(96 << 20);
     assert!(large < small + (24 << 10), "{small} KiB for a small file, {large} KiB for a large one");
 }

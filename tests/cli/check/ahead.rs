@@ -77,7 +77,8 @@ fn what_a_later_step_lacks_refuses_a_run_before_its_first_change() {
         return;
     }
     let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
-    let (env, root) = (Controller::at(&lab), |script: &str| as_root(&lab, script));
+    let env = Controller::at(&lab);
+    let root = |script: &str| as_root(&lab, script);
     let inventory = env.inventory();
     for (breaks, mends, later, why) in LACKS {
         let runbook = env.write("later.yaml", &book(later));
@@ -197,7 +198,8 @@ fn what_refuses_a_run_on_the_controller_is_said_by_check() {
     let env = Controller::at(&lab);
     let book = "runbook: test/held\nrisk: destructive\nlock: store\nsteps:\n  - id: act\n    hosts: node-1\n    \
         run: touch /tmp/first\n    undo: none\n    why: a test\n";
-    let (runbook, inventory) = (env.write("held.yaml", book), env.inventory());
+    let runbook = env.write("held.yaml", book);
+    let inventory = env.inventory();
     let both = |why: &str| {
         let [check, run] = ["check", "run"].map(|verb| env.refloat(&[verb, "-i", &inventory, &runbook]));
         assert!(check.code == Some(1) && check.out.contains(why), "{why}\n{check:?}");

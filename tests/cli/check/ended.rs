@@ -41,7 +41,8 @@ fn a_check_that_is_ended_calls_nothing_ready_that_it_did_not_look_at() {
         said.is(130, "Not checked, because the check was cancelled: test/other");
         let document: Value = serde_json::from_str(&said.out).unwrap_or_else(|error| panic!("{error}: {said:?}"));
         assert_eq!((&document["ready"], &document["exit"]), (&Value::from(false), &Value::from(130)), "{document:#}");
-        let (first, second) = (&document["checks"][0], &document["checks"][1]);
+        let first = &document["checks"][0];
+        let second = &document["checks"][1];
         assert_eq!((&first["check"]["ready"], &second["check"]), (&Value::Null, &Value::Null), "{document:#}");
         assert_eq!(second["exit"], 130);
         let metrics = crate::support::without_inventory(&fs::read_to_string(env.path("x.prom")).expect("metrics"));

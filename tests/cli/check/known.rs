@@ -10,7 +10,8 @@ const FIRST: &str = "\n  - { id: first, hosts: a, file: { path: OUT/changed, con
 
 #[test]
 fn what_is_too_large_to_send_refuses_the_run() {
-    let (long, megabyte) = ("x".repeat(130_000), "y".repeat(1 << 20));
+    let long = "x".repeat(130_000);
+    let megabyte = "y".repeat(1 << 20);
     let five = format!("\n  - {{ id: big, set: {{ text: {megabyte} }} }}{FIRST}");
     let times = "{{outputs.big.text}}".repeat(5);
     // `validate` refuses a command that is too long as it is written

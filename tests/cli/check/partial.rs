@@ -21,7 +21,8 @@ const ON_EACH: &str = "  - { id: sick, clears_within: never, symptom: { BROKEN }
 fn symptom(env: &TestEnv) -> Value {
     let said = env.line("check r.yaml -i i.yaml --output json").capture();
     let document: Value = serde_json::from_str(&said.out).unwrap_or_else(|error| panic!("{error}: {said:?}"));
-    let (check, row) = (&document["checks"][0]["check"], &document["runbooks"][0]);
+    let check = &document["checks"][0]["check"];
+    let row = &document["runbooks"][0];
     assert_eq!((&check["symptom"], &check["symptom_hosts"]), (&row["symptom"], &row["symptom_hosts"]));
     json!([check["symptom"], check["symptom_hosts"]])
 }

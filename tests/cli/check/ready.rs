@@ -68,7 +68,8 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     }
     let lab = TestLab::up(LabSpec::built_in("consul", 5));
     let env = Controller::at(&lab);
-    let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
+    let runbook = project("runbooks/consul/quorum-loss.yaml");
+    let inventory = env.inventory();
     let night = Night { env, runbook, inventory };
 
     // nothing is touched, seen from inside each host

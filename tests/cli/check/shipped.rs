@@ -49,7 +49,8 @@ fn a_rolling_restart_is_known_but_for_what_each_restart_leads_to() {
     until("all serve", || lab.try_say("lb-1", serves).1 == "3" && lab.try_say("lb-2", serves).1 == "3");
     let hosts = ["web-01", "web-02", "web-03", "lb-1", "lb-2"];
     let pictures = || hosts.map(|host| lab.say(host, PICTURE));
-    let (before, traces) = (pictures(), traced(&lab, &env.path(""), &hosts));
+    let before = pictures();
+    let traces = traced(&lab, &env.path(""), &hosts);
     let release = ["-p", "release=/srv/web/releases/2"];
     let check = check(&env, &env.inventory(), "runbooks/web/rolling-restart.yaml", &release);
     untouched(traces, &hosts);

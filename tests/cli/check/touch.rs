@@ -142,7 +142,8 @@ fn strace(file: &str, pid: &str) -> Vec<String> {
 /// The changes in a trace by processes that sshd has started for somebody, and by what these start.
 fn changes(trace: &str) -> Vec<String> {
     let mut ours: BTreeSet<String> = BTreeSet::new();
-    let (mut found, mut seen) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut seen = 0;
     // a call that another process interrupts comes in two lines; its beginning has all that counts but the result
     for line in trace.lines() {
         let Some((pid, call)) = line.split_once(char::is_whitespace) else { continue };
@@ -185,10 +186,12 @@ fn picture(folder: &Path) -> BTreeMap<PathBuf, String> {
     let mut folders = vec![folder.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(&folder).expect("a folder").flatten() {
-            let (path, meta) = (entry.path(), entry.metadata().expect("a file"));
+            let path = entry.path();
+            let meta = entry.metadata().expect("a file");
             let content =
                 if meta.is_file() { Digest::of(fs::read(&path).expect("a file")).to_string() } else { String::new() };
-            let (mode, times) = (meta.permissions().mode(), (meta.mtime(), meta.mtime_nsec(), meta.ctime_nsec()));
+            let mode = meta.permissions().mode();
+            let times = (meta.mtime(), meta.mtime_nsec(), meta.ctime_nsec());
             if meta.is_dir() {
                 folders.push(path.clone());
             }
@@ -245,7 +248,8 @@ fn no_call_of_a_dry_run_changes_a_file() {
     let sshd = Sshd::start("");
     let env = TestEnv::in_repository().with_state().with_control();
     // what steps work on lies on the host, what the program needs does not
-    let (out, path) = (sshd.path("home").join("out"), |name: &str| env.path(name));
+    let out = sshd.path("home").join("out");
+    let path = |name: &str| env.path(name);
     fs::create_dir(&out).expect("a folder");
     fs::write(out.join("old"), "old").expect("a file");
     fs::write(path("inventory.yaml"), inventory(&sshd)).expect("a file");

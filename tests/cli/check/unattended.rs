@@ -27,7 +27,8 @@ fn env(inventory: Option<&str>) -> LocalRun {
 
 /// What lies in `etc`.
 fn files(env: &LocalRun) -> BTreeSet<PathBuf> {
-    let (mut folders, mut all) = (vec![env.path("etc")], BTreeSet::new());
+    let mut folders = vec![env.path("etc")];
+    let mut all = BTreeSet::new();
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).expect("a folder").flatten() {
             folders.extend(entry.path().is_dir().then(|| entry.path()));

@@ -47,7 +47,8 @@ impl std::ops::Deref for Site {
 impl Site {
     fn new(steps: &[&str]) -> Self {
         let site = Self(LocalRun::with(" []"));
-        let (here, mut hosts) = (site.root().display().to_string(), String::new());
+        let here = site.root().display().to_string();
+        let mut hosts = String::new();
         for host in ["a", "b", "c"] {
             site.write(&format!("{host}/active"), "active");
             let is_there = if host == "c" { format!("test -e {here}/c/back && ") } else { String::new() };

@@ -77,7 +77,8 @@ fn record_lasts_until_the_run_is_finished_or_undone() {
         let Some(site) = site(&[ASIDE, WAITS, MAY_FAIL]) else { return };
         site.touch("data");
         let run = site.stop_halfway(end);
-        let (open, aside) = (&site.open_runs()[0], format!("a:{}.before-{run}", site.path("out/data").display()));
+        let open = &site.open_runs()[0];
+        let aside = format!("a:{}.before-{run}", site.path("out/data").display());
         let seen = json!([open["run"], open["runbook"], open["stopped"], open["set_aside"], open["paused"][0]]);
         let pause = json!({ "hook": "agent", "host": "a", "lift": "agent/enable" });
         assert_eq!(seen, json!([run, "web/recover", end != Some(Signal::KILL), [aside], pause]), "{end:?}");

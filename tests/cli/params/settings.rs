@@ -9,7 +9,8 @@ const HEAD: &str = "params:
   patience: { type: duration, default: 10m }";
 
 fn roll(rolling: &str) -> String {
-    let (stop, start) = (mark("id: stop", "stop"), mark("id: start", "start"));
+    let stop = mark("id: stop", "stop");
+    let start = mark("id: start", "start");
     format!("{{ id: roll, hosts: pair, rolling: {rolling}, steps: [ {stop}, {start} ] }}")
 }
 

@@ -255,7 +255,8 @@ fn a_run_that_is_carried_to_another_machine_goes_on_there_and_only_there() {
 #[test]
 fn a_run_that_nobody_took_is_taken_back() {
     let env = cut(WAITS);
-    let (id, file) = (env.id(), env.path("carried").display().to_string());
+    let id = env.id();
+    let file = env.path("carried").display().to_string();
     env.refloat(&["runs", "--export", &id, &file]).is(0, "");
     env.touch("go");
     env.refloat(&["resume", &id]).is(4, "to take it back: refloat runs --import FILE");
@@ -268,7 +269,8 @@ fn a_run_that_nobody_took_is_taken_back() {
 fn a_run_whose_export_fails_stays_and_one_whose_export_is_cut_off_stands_still() {
     let much = "\n  - { id: much, hosts: a, run: head -c 1200000 /dev/urandom | base64 }\n";
     let env = cut(&format!("{much}{}", WAITS.trim_start_matches('\n')));
-    let (id, file) = (env.id(), env.path("carried"));
+    let id = env.id();
+    let file = env.path("carried");
     // no file may be so long: an error where the signal is ignored, else the end of the program while it writes
     let export = |signal: &str| {
         // a shell cannot take back what was ignored when it began

@@ -24,8 +24,8 @@ fn retry(env: &TestEnv) {
 
 #[test]
 fn step_that_had_nothing_to_do_is_judged_anew() {
-    let (done, command) =
-        ("done_when: { command: grep serving HERE/mode }", "run: printf serving >HERE/mode, undo: none, why: a test");
+    let done = "done_when: { command: grep serving HERE/mode }";
+    let command = "run: printf serving >HERE/mode, undo: none, why: a test";
     let by_command = format!("{{ id: serve, {command}, {done} }}");
     let by_group = format!("{{ id: back, hosts: a, {done}, steps: [ {{ id: serve, {command} }} ] }}");
     for serve in [SERVE, &by_command, &by_group, &format!("{{ id: back, steps: [ {SERVE} ] }}")] {

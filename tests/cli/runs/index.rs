@@ -47,11 +47,13 @@ fn a_journal_without_an_index_gets_one_and_keeps_its_format() {
 async fn a_row_follows_its_run_through_a_duty_and_an_import() {
     let (env, other) = (env(), env());
     env.ends(0, RUN);
-    let (ended, id) = (json(&env, 0, "runs"), ids(&env, "runs").remove(0));
+    let ended = json(&env, 0, "runs");
+    let id = ids(&env, "runs").remove(0);
     env.ends(0, &format!("runs --export {id} file"));
     other.ends(0, &format!("runs --import {}/file", env.root().display()));
     assert_eq!(json(&other, 0, "runs"), ended);
-    let (journal, run) = (open(&env), RunId::parse(&id).expect("an ID"));
+    let journal = open(&env);
+    let run = RunId::parse(&id).expect("an ID");
     let end: EventKind = journal.events(&run).await.expect("events").pop().expect("an end").kind;
     let duty: RunTakeover =
         serde_json::from_value(json!({ "operator": "", "controller": "", "version": "", "verb": "duty" }))

@@ -18,7 +18,8 @@ fn filters_choose_the_same_runs_with_and_without_the_index() {
     block(&env);
     env.ends(1, "check runbooks/one.yaml -i i.yaml");
     env.ends(4, "run runbooks/two.yaml -i i.yaml");
-    let (all, runs) = (ids(&env, "runs"), json(&env, 0, "runs"));
+    let all = ids(&env, "runs");
+    let runs = json(&env, 0, "runs");
     let field = |name: &str| runs[1][name].as_str().expect("a text");
     for _ in ["indexed", "stale"] {
         for (filter, wanted) in [

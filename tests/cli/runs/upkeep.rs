@@ -27,7 +27,8 @@ fn prune_deletes_only_what_was_asked_for() {
     has(&env.ends(0, "runs t/other --prune --until 30d").out, "Nothing to delete.");
     assert_eq!(ids(&env, "runs -n 999").len(), 203);
 
-    let (before, readiness) = (size(&env.path("state")), json(&env, 0, "readiness")["runbooks"].take());
+    let before = size(&env.path("state"));
+    let readiness = json(&env, 0, "readiness")["runbooks"].take();
     for slip in ["6m", "60m", "120m"] {
         env.write("serve.yaml", &format!("retention: {{ runs: {slip} }}\n"));
         has(&env.ends(3, "runs --prune").err, "for months write `mo`");
@@ -135,7 +136,8 @@ fn a_repair_saves_packed_runs() {
         env.ends(0, "check -i i.yaml");
     }
     has(&env.ends(0, "runs --prune --kind check --until 2999-01-01").out, "Deleted:\n 1 check of");
-    let (before, file) = (ids(&env, "runs"), env.path("state/journal.db"));
+    let before = ids(&env, "runs");
+    let file = env.path("state/journal.db");
     let mut bytes = fs::read(&file).expect("a file");
     bytes[..4096].fill(0);
     fs::write(&file, bytes).expect("a file");

@@ -18,8 +18,8 @@ impl Tmux {
             return None;
         }
         let tmux = Self(tempfile::tempdir().expect("a folder"));
-        let (dir, scripts) =
-            (tmux.0.path().display().to_string(), concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/screen"));
+        let dir = tmux.0.path().display().to_string();
+        let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/screen");
         let mut inventory = "inventory: here\nhosts:\n".to_owned();
         for n in 1..=hosts {
             fs::create_dir(tmux.path(&format!("web-{n}"))).expect("a home");
@@ -38,7 +38,8 @@ impl Tmux {
         for (program, name) in [(TestEnv::bin(), "refloat"), (&format!("{scripts}/restart-web.sh"), "restart-web")] {
             std::os::unix::fs::symlink(program, tmux.path(name)).expect("a link");
         }
-        let (columns, rows) = (columns.to_string(), rows.to_string());
+        let columns = columns.to_string();
+        let rows = rows.to_string();
         tmux.command(&["new-session", "-d", "-x", &columns, "-y", &rows, "env", "PS1=[$?]$ ", "sh"]);
         tmux.shows(&["[0]$"]);
         Some(tmux)

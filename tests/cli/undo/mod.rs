@@ -96,7 +96,8 @@ fn a_run_that_ended_well_is_put_back_newest_first_after_a_person_agreed() {
     let env = env(STEPS);
     let before = ["a", "b"].map(|host| state(&env, host));
     run(&env).is(0, "");
-    let (id, after) = (env.id(), state(&env, "a"));
+    let id = env.id();
+    let after = state(&env, "a");
     assert!(after.contains(&"conf: new".to_owned()) && after.contains(&"items: x\ny\n".to_owned()), "{after:?}");
     env.refloat(&["undo", &id]).is(4, "no terminal to ask at; answer with --confirm 'undo@");
     assert_eq!(state(&env, "a"), after);

@@ -323,7 +323,8 @@ fn campaign(
     wanted: impl Fn(&'static Scene, u64) -> Vec<u64>,
     second: u64,
 ) -> usize {
-    let (start, mark) = (Instant::now(), mark(name));
+    let start = Instant::now();
+    let mark = mark(name);
     let here = hosts(&mark);
     let wholes: Vec<Whole> = scenes.iter().map(|scene| whole(scene, &here, &mark)).collect();
     drop(here);
@@ -331,7 +332,8 @@ fn campaign(
     let queue: Vec<(usize, u64)> = (0..scenes.len()).flat_map(of).collect();
     let all = queue.len();
     let queue = Mutex::new(queue);
-    let (bad, fired) = (Mutex::new(Vec::new()), Mutex::new(0));
+    let bad = Mutex::new(Vec::new());
+    let fired = Mutex::new(0);
     std::thread::scope(|scope| {
         for _ in 0..THREADS {
             scope.spawn(|| {
@@ -351,7 +353,8 @@ fn campaign(
             });
         }
     });
-    let (bad, fired) = (bad.into_inner().unwrap(), fired.into_inner().unwrap());
+    let bad = bad.into_inner().unwrap();
+    let fired = fired.into_inner().unwrap();
     eprintln!("{name}: {fired} of {all} runs were killed and went on, {:.0} s", start.elapsed().as_secs_f64());
     assert_eq!(calm_down(&mark), Vec::<String>::new());
     assert!(bad.is_empty(), "{} of {all} are wrong: {bad:?}", bad.len());

@@ -338,7 +338,8 @@ impl Point {
 /// The step that went on at each point, by the order in which both were told: near enough to choose points by.
 fn open_steps(ran: &Ran, points: usize) -> Vec<String> {
     let mut steps = vec![String::new(); points];
-    let (mut at, mut step) = (0, String::from("(before the first step)"));
+    let mut at = 0;
+    let mut step = String::from("(before the first step)");
     for line in ran.said.lines() {
         if line.contains("crash point n=") {
             if let Some(place) = steps.get_mut(at) {

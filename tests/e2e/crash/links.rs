@@ -117,7 +117,9 @@ struct Kills<'a> {
 impl Kills<'_> {
     /// Kills while a process of the play goes on, until it took that process itself, or was to kill no more.
     fn meanwhile(&mut self, play: &Play, child: &mut Child) {
-        let (control, own, begun) = (play.path("control"), child.id(), Instant::now());
+        let control = play.path("control");
+        let own = child.id();
+        let begun = Instant::now();
         let mut lives = || {
             assert!(begun.elapsed() < ENDLESS, "it goes on and on: {}", play.said());
             child.try_wait().expect("ours").is_none()
@@ -192,7 +194,9 @@ fn one(seed: u64, places: &Hosts, targets: &[Target], mark: &str) -> Result<(Vec
 
 /// Plays until so many kills took someone.
 fn campaign(name: &str, real: fn(&str) -> Hosts, scenes: &[(&'static Scene, u64, usize)], count: u64) {
-    let (start, mark, seed) = (Instant::now(), mark(name), seed());
+    let start = Instant::now();
+    let mark = mark(name);
+    let seed = seed();
     let here = real(&mark);
     let timed = |&(scene, kills, lots): &(&'static Scene, u64, usize)| {
         let began = Instant::now();
@@ -200,8 +204,10 @@ fn campaign(name: &str, real: fn(&str) -> Hosts, scenes: &[(&'static Scene, u64,
         Target { scene, kills, lots, whole, millis: u64::try_from(began.elapsed().as_millis()).expect("small") }
     };
     let targets: Vec<Target> = scenes.iter().map(timed).collect();
-    let (drawn, fired) = (AtomicU64::new(0), Mutex::new(BTreeMap::<Victim, u64>::new()));
-    let (bad, effects) = (Mutex::new(Vec::new()), AtomicU64::new(0));
+    let drawn = AtomicU64::new(0);
+    let fired = Mutex::new(BTreeMap::<Victim, u64>::new());
+    let bad = Mutex::new(Vec::new());
+    let effects = AtomicU64::new(0);
     std::thread::scope(|scope| {
         for _ in 0..THREADS {
             scope.spawn(|| {
@@ -228,9 +234,14 @@ fn campaign(name: &str, real: fn(&str) -> Hosts, scenes: &[(&'static Scene, u64,
             });
         }
     });
-    let (fired, bad) = (fired.into_inner().unwrap(), bad.into_inner().unwrap());
-    let (kills, plays, seconds) = (fired.values().sum::<u64>(), drawn.into_inner(), start.elapsed().as_secs_f64());
-    let (effects, wrong, last) = (effects.into_inner(), bad.len(), seed + plays - 1);
+    let fired = fired.into_inner().unwrap();
+    let bad = bad.into_inner().unwrap();
+    let kills = fired.values().sum::<u64>();
+    let plays = drawn.into_inner();
+    let seconds = start.elapsed().as_secs_f64();
+    let effects = effects.into_inner();
+    let wrong = bad.len();
+    let last = seed + plays - 1;
     eprintln!(
         "{name}: {kills} kills {fired:?}, {plays} plays with the seeds {seed} to {last}, {effects} effects, {wrong} wrong, \
          {seconds:.0} s"

@@ -28,7 +28,8 @@ fn stratified(whole: &Whole, seed: u64) -> (Vec<u64>, usize) {
         strata.entry(point).or_default().push(number);
     }
     let kinds = strata.len();
-    let (mut state, mut order) = (seed, Vec::new());
+    let mut state = seed;
+    let mut order = Vec::new();
     while strata.values().any(|numbers| !numbers.is_empty()) {
         for numbers in strata.values_mut().filter(|numbers| !numbers.is_empty()) {
             // an LCG is enough to spread

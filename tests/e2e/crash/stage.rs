@@ -98,7 +98,9 @@ impl Stage {
         let env = TestEnv::in_folder(folder).with_cwd(env!("CARGO_MANIFEST_DIR")).with_control();
         env.chmod("control", 0o700);
         let runbook = runbook(cast, env.root());
-        let (plan, calm, marks) = (String::new(), BTreeSet::new(), BTreeMap::new());
+        let plan = String::new();
+        let calm = BTreeSet::new();
+        let marks = BTreeMap::new();
         let mut stage = Self { lab, cast, silent: false, env, runbook, plan, disks, calm, marks };
         stage.plan = stage.digest();
         stage.prepare();
@@ -427,7 +429,8 @@ fn files(folder: &Path, wanted: &dyn Fn(&str) -> bool) -> Vec<PathBuf> {
 fn staged(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-        let (path, name) = (entry.path(), entry.file_name());
+        let path = entry.path();
+        let name = entry.file_name();
         if name.to_string_lossy().starts_with(".refloat-") {
             found.push(path);
         } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) {

@@ -13,7 +13,8 @@ fn write(range: &Range, name: &str, text: &str) {
 }
 
 fn the_kit_of_the_manual(systemd: bool) {
-    let (range, page) = (Range::new(), manual::read("docs/drills.md"));
+    let range = Range::new();
+    let page = manual::read("docs/drills.md");
     let files = ["kits/door/kit.yaml", "door/start.yaml", "door/start.drill.yaml"];
     let blocks = page.blocks().into_iter().filter(|(language, _)| *language == "yaml");
     for (name, (_, text)) in files.iter().zip(blocks) {

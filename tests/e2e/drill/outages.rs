@@ -16,7 +16,8 @@ fn generated_outage_ends_well() {
     if !consul() {
         return;
     }
-    let (range, seed) = (Range::new(), seed().to_string());
+    let range = Range::new();
+    let seed = seed().to_string();
     let said =
         range.refloat(&["drill", "consul/outages", "--random=1", "--seed", &seed, "--reduce=0", "--output=json"]);
     let document: Value = serde_json::from_str(&said.out).unwrap_or_else(|error| panic!("{error}: {said:?}"));

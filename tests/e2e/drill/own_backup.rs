@@ -23,7 +23,9 @@ fn files(folder: &Path) -> Vec<std::path::PathBuf> {
 /// Drills with a backup, and then with its first half.
 fn drill(system: &str, backup: &[u8], holds: &str) {
     let env = TestEnv::new().with_state().with_var("XDG_CACHE_HOME", env!("CARGO_TARGET_TMPDIR"));
-    let (file, temporary, name) = (env.path("backup"), env.path("tmp"), format!("{system}/own-backup"));
+    let file = env.path("backup");
+    let temporary = env.path("tmp");
+    let name = format!("{system}/own-backup");
     std::fs::create_dir(&temporary).expect("a folder");
     let run = |bytes: &[u8]| {
         std::fs::write(&file, bytes).expect("a file");

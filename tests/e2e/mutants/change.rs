@@ -38,7 +38,8 @@ fn with(book: &Value, way: &str, steps: Vec<Value>) -> Value {
 
 /// Every mutant.
 pub fn mutants(book: &Value) -> Vec<Mutant> {
-    let (mut ways, mut all) = (Vec::new(), Vec::new());
+    let mut ways = Vec::new();
+    let mut all = Vec::new();
     lists(&book["steps"], "/steps", &mut ways);
     for way in ways {
         let steps = book.pointer(&way).and_then(Value::as_array).expect("a list of steps");
@@ -83,7 +84,8 @@ fn turned(step: &Value) -> Vec<(String, Value)> {
             all.push((format!("{words} {what} {}", n + 1), step));
         };
         for n in 0..guards.len() {
-            let (mut turned, mut fewer) = (guards.clone(), guards.clone());
+            let mut turned = guards.clone();
+            let mut fewer = guards.clone();
             opposite(&mut turned[n]);
             with("not", n, turned);
             fewer.remove(n);

@@ -104,7 +104,8 @@ fn noticed(mutant: &Mutant, test: &Value, by: Option<&str>) -> String {
 #[ignore = "tests a hundred runbooks"]
 fn the_test_of_the_recovery_notices_every_mutant() {
     let test = yaml(TEST);
-    let (mut book, part) = (with_parts(yaml(RUNBOOK)), yaml(GIVE_UP));
+    let mut book = with_parts(yaml(RUNBOOK));
+    let part = yaml(GIVE_UP);
     book["targets"] = part["targets"].clone();
     book["params"]
         .as_object_mut()
@@ -119,7 +120,8 @@ fn the_test_of_the_recovery_notices_every_mutant() {
     assert!(EQUIVALENT.len() <= 4, "what no test can notice is rare");
 
     let gone: Vec<String> = gone.iter().map(|name| format!("{name:?} is in the table, and no mutant")).collect();
-    let (next, wrong) = (AtomicUsize::new(0), Mutex::new(gone));
+    let next = AtomicUsize::new(0);
+    let wrong = Mutex::new(gone);
     let work = || {
         while let Some(mutant) = mutants.get(next.fetch_add(1, Ordering::Relaxed)) {
             if EQUIVALENT.iter().any(|(name, _)| *name == mutant.name) {

@@ -16,7 +16,8 @@ fn empty_start(system: &str, store: &str, kind: &str, restore: &str) {
     if !namespaces() || !tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {
         return;
     }
-    let (lab, hosts) = (TestLab::up(LabSpec::built_in(system, 3)), [1, 2, 3].map(|n| format!("{system}-{n}")));
+    let lab = TestLab::up(LabSpec::built_in(system, 3));
+    let hosts = [1, 2, 3].map(|n| format!("{system}-{n}"));
     let [person, _] = Person::two(&lab, &[]);
     let copy = format!("{store}.{kind}-{RUN}");
     for host in &hosts {

@@ -57,7 +57,8 @@ fn what_is_owed_to_a_host_is_done_once_when_it_is_back_or_closed_by_a_person() {
     }
     let lab = TestLab::up(LabSpec::numbered("node", 3, "nodes"));
     let env = Controller::at(&lab);
-    let (runbook, inventory) = (env.write("owed.yaml", OWED), env.inventory());
+    let runbook = env.write("owed.yaml", OWED);
+    let inventory = env.inventory();
     is(&env.refloat(&["duty"]), 6, "there is no journal in");
     for host in ["node-1", "node-2"] {
         lab.say(host, "touch /var/tmp/allowed");
@@ -291,7 +292,8 @@ fn recovery_on_one(lab: &TestLab, env: &Controller<'_>, exit: i32) -> String {
         fault(lab, &format!("power-off {dead}"));
     }
     until("nobody leads", || api(lab, "consul-1", "/v1/status/leader") == "");
-    let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
+    let runbook = project("runbooks/consul/quorum-loss.yaml");
+    let inventory = env.inventory();
     let subject = [&runbook, "-i", &inventory, "-p", "lost=consul-[2:3]", "-p", "canary_key=demo/old"];
     let confirm = format!("dc1@{}", &env.plan(&subject)[..12]);
     let ran = env.run(&[&subject[..], &["--confirm", &confirm]].concat());

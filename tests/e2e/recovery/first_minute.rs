@@ -41,7 +41,8 @@ impl Newcomer<'_> {
         // without root, the lab's namespace shows this user as root
         let uid = if rustix::process::getuid().is_root() { "4242" } else { "0" };
         let folder = self.lab.inventory_path().parent().expect("a folder").display().to_string();
-        let (home, enter) = (self.env.root().display().to_string(), self.lab.enter());
+        let home = self.env.root().display().to_string();
+        let enter = self.lab.enter();
         let mut command = self.env.program(&enter[0], &[]);
         command.args(&enter[1..]).args([
             "unshare",
@@ -153,12 +154,14 @@ fn aliases_behind_a_jump_host_recover() {
 
 /// The `lost` hosts have no power until refloat offers to wait for them. The person agrees to all that it asks.
 fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
-    let (missing, system) = (Kit::built_in(kit).missing(&machine()), kit.split('-').next().unwrap());
+    let missing = Kit::built_in(kit).missing(&machine());
+    let system = kit.split('-').next().unwrap();
     if !(systemd() && tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })) {
         return None;
     }
     let lab = TestLab::up(LabSpec::built_in(kit, 3));
-    let (user, mut secrets) = (Newcomer { lab: &lab, env: TestEnv::new() }, lab.secrets());
+    let user = Newcomer { lab: &lab, env: TestEnv::new() };
+    let mut secrets = lab.secrets();
     let look = || user.diagnoses(&format!("{system} -i {system}-1,{system}-2,{system}-3 -p servers=all --state probe"));
     until("a healthy cluster", || look()["state"] == "healthy");
     let power = |how: &str| lost.iter().for_each(|host| fault(&lab, &format!("power-{how} {host}")));
@@ -167,7 +170,8 @@ fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
     // without the primary, refloat asks for the other servers, once
     let mut others = Some(format!("{system}-1 {system}-3"));
 
-    let (mut terminal, mut are_back) = (Terminal::start(&mut user.types(&format!("diagnose {from}"))), false);
+    let mut terminal = Terminal::start(&mut user.types(&format!("diagnose {from}")));
+    let mut are_back = false;
     for _ in 0..40 {
         let Some(prompt) = terminal.prompt() else { break };
         assert!(!prompt.starts_with("Look again"), "a run has failed");
@@ -240,7 +244,8 @@ fn sitting_mends_the_stack() {
         return;
     }
     let lab = TestLab::up(LabSpec::built_in("stack", 3));
-    let (user, mut keys) = (Newcomer { lab: &lab, env: TestEnv::new() }, lab.secrets());
+    let user = Newcomer { lab: &lab, env: TestEnv::new() };
+    let mut keys = lab.secrets();
     let task = || lab.say("node-1", "pgrep -xf '/bin/sleep 777777'");
     let power = |how: &str| ["node-2", "node-3"].map(|host| fault(&lab, &format!("power-{how} {host}")));
     let before = task();
@@ -250,7 +255,8 @@ fn sitting_mends_the_stack() {
         found["surveys"].as_array().unwrap().iter().all(|it| it["state"] == "outage")
     });
 
-    let (mut terminal, mut asked) = (Terminal::start(&mut user.types("diagnose node-1")), Vec::new());
+    let mut terminal = Terminal::start(&mut user.types("diagnose node-1"));
+    let mut asked = Vec::new();
     while let Some(prompt) = terminal.prompt()
         && asked.len() < 20
     {

@@ -22,7 +22,8 @@ pub fn an_unchanged_round_of_checks_adds_at_most_120_kb(lab: &TestLab) {
         env.refloat(&[&["check", "-i", &inventory], &CHECKS[..]].concat()).is(0, "7 ready");
         size(&env.path("state"))
     };
-    let (first, second) = (round(), round());
+    let first = round();
+    let second = round();
     println!("the first round takes {first} bytes, the second {}", second - first);
     assert!(second - first <= 120_000, "from {first} to {second} bytes");
     env.refloat(&["report", "--verify"]).is(0, "intact");

@@ -65,7 +65,8 @@ fn fenced_server_stays_paused_until_it_rejoins() {
     }
     let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let env = Controller::at(&lab).patient();
-    let (inventory, hosts) = (env.inventory(), ["consul-1", "consul-2", "consul-3"]);
+    let inventory = env.inventory();
+    let hosts = ["consul-1", "consul-2", "consul-3"];
     for (name, text) in example() {
         env.write(&format!("here/{name}"), &text);
     }

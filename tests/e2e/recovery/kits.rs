@@ -23,7 +23,8 @@ fn broken(kit: &str) -> TestLab {
 
 /// Recovers by the shipped runbook; the data is there and the survivor leads alone, with the id that is expected.
 fn recovered(lab: &TestLab, env: &Controller<'_>, params: &[&str], id: &str) -> Ran {
-    let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
+    let runbook = project("runbooks/consul/quorum-loss.yaml");
+    let inventory = env.inventory();
     let subject = [&runbook, "-i", &inventory, "-p", "lost=consul-[2:3]", "-p", "canary_key=demo/old"];
     let subject = [&subject[..], params].concat();
     let confirm = format!("dc1@{}", &env.plan(&subject)[..8]);
@@ -83,7 +84,8 @@ fn a_datacenter_that_trusts_nobody_is_recovered_and_its_token_stands_nowhere() {
     assert_eq!(trusted.said.code, Some(0), "{trusted:?}");
 
     // who has no token, or another's authority, learns nothing but what to look at, and nothing is done
-    let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), outside.inventory());
+    let runbook = project("runbooks/consul/quorum-loss.yaml");
+    let inventory = outside.inventory();
     let subject = [&*runbook, "-i", &inventory, "-p", "lost=consul-[2:3]", "-p", "canary_key=demo/old"];
     let look_at = "ACLs are on: export a management token as CONSUL_HTTP_TOKEN";
     let confirm = format!("dc1@{}", &outside.plan(&subject)[..8]);

@@ -45,7 +45,8 @@ fn each_nc_tells_a_closed_port() {
     }
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let (_held, port) = crate::support::closed(0);
-    let (open, closed) = (listener.local_addr().expect("an address").to_string(), format!("127.0.0.1:{port}"));
+    let open = listener.local_addr().expect("an address").to_string();
+    let closed = format!("127.0.0.1:{port}");
     for nc in ["/bin/busybox".into(), "/bin/nc.openbsd".into(), project("runbooks/kits/containers/alpine-nc.sh")] {
         let env = TestEnv::new();
         std::os::unix::fs::symlink(&nc, env.path("nc")).expect("a link");

@@ -18,7 +18,8 @@ fn server() -> (u16, mpsc::Receiver<String>) {
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let mut stream = stream.unwrap();
-            let (mut head, mut byte) = (Vec::new(), [0]);
+            let mut head = Vec::new();
+            let mut byte = [0];
             while !head.ends_with(b"\r\n\r\n") && stream.read(&mut byte).is_ok_and(|n| n > 0) {
                 head.push(byte[0]);
             }
@@ -81,7 +82,8 @@ fn a_value_in_a_request_is_one_segment_one_argument_one_header() {
     let sent = post("sent", "headers: { X-V: 'a{{params.v}}b' }");
     let body = post("body", "body: 'a{{params.v}}b'");
     let json = post("json", "json: { v: 'a{{params.v}}b' }");
-    let (url, header) = (env.write("url.yaml", &url), env.write("header.yaml", &header));
+    let url = env.write("url.yaml", &url);
+    let header = env.write("header.yaml", &header);
     for value in HOSTILE {
         let param = format!("v={value}");
         let ran = env.run(&[&url, "-i", &inventory, "-p", &param]);
@@ -135,7 +137,8 @@ fn null_is_left_out(env: &Controller<'_>, port: u16, heads: &mpsc::Receiver<Stri
         env.write(&format!("{name}.yaml"), &text)
     };
     let inventory = env.path("here.yaml").display().to_string();
-    let (whole, part) = (ask("whole", "{{params.token}}"), ask("part", "Bearer {{params.token}}"));
+    let whole = ask("whole", "{{params.token}}");
+    let part = ask("part", "Bearer {{params.token}}");
     for (value, set, header) in
         [(None, "", None), (Some(""), "", None), (Some("geheim"), "token", Some("x-token: geheim"))]
     {

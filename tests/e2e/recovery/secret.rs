@@ -92,7 +92,8 @@ fn a_secret_is_used_and_stands_nowhere() {
     }
     let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let env = Controller::at(&lab).env("TEST_TOKEN", SECRET);
-    let (runbook, inventory) = (env.write("use.yaml", USE), env.inventory());
+    let runbook = env.write("use.yaml", USE);
+    let inventory = env.inventory();
     let digest = refloat::base::digest::Digest::of(SECRET).to_string();
     for (fails, code) in [("no", 0), ("yes", 1)] {
         lab.say("node-1", &format!("echo {fails} >~/fail; mkdir -p ~/gone; : >~/gone/log"));

@@ -40,7 +40,8 @@ fn a_file_comes_everywhere_or_nowhere() {
     for host in HOSTS {
         lab.say(host, "sudo -n mkdir /var/lib/app && echo old | sudo -n tee /var/lib/app/peers.conf");
     }
-    let (runbook, inventory) = (env.write("write.yaml", WRITE), env.inventory());
+    let runbook = env.write("write.yaml", WRITE);
+    let inventory = env.inventory();
     let before = state(&lab);
 
     // the last host has no room: nothing is begun, and where a step before may make some, what is staged goes again

@@ -25,7 +25,8 @@ fn the_data_is_there_again_where_systemd_manages_services() {
     fault(&lab, "power-off consul-3");
     until("nobody leads", || api(&lab, "consul-1", "/v1/status/leader") == "");
 
-    let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
+    let runbook = project("runbooks/consul/quorum-loss.yaml");
+    let inventory = env.inventory();
     let subject =
         [&runbook, "-i", &inventory, "-p", "lost=consul-[2:3]", "-p", "canary_key=demo/old", "-p", "discard_data=true"];
     let confirm = format!("dc1@{}", &env.plan(&subject)[..8]);

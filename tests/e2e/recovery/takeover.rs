@@ -28,7 +28,8 @@ fn sitting(lab: &TestLab, who: &Person<'_>) -> Command {
 
 /// Agrees to everything until `ends`, or to the end of the sitting. Returns the questions.
 fn agree(lab: &TestLab, terminal: &mut Terminal, ends: impl Fn(&str) -> bool) -> Vec<String> {
-    let (mut keys, mut asked) = (lab.secrets(), Vec::new());
+    let mut keys = lab.secrets();
+    let mut asked = Vec::new();
     while let Some(prompt) = terminal.prompt_unless(&ends) {
         assert!(asked.len() < 40 && !prompt.contains("Look again"), "it does not get on");
         terminal.types(&answer(&prompt, &mut keys));

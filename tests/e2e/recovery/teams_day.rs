@@ -55,7 +55,8 @@ fn a_shipped_runbook_recovers_a_fleet_as_ansible_describes_it() {
         return;
     }
     let mut spec = LabSpec::built_in("consul", 3);
-    let (name, address) = ("bastion".to_owned(), Ipv4Addr::new(10, 66, 0, 20));
+    let name = "bastion".to_owned();
+    let address = Ipv4Addr::new(10, 66, 0, 20);
     spec.hosts.push(HostSpec { name, address, groups: Vec::new(), ..spec.hosts[0].clone() });
     let controller = spec.gateway();
     let lab = TestLab::up(spec);

@@ -47,7 +47,8 @@ fn two_of_three_servers_are_lost_and_the_data_is_there_again() {
     let said = |line: &str| lab.say(survivor, &format!("grep -c '{line}' /var/log/consul/current || :"));
     assert_eq!(said("cluster leadership acquired"), "1");
     let size: u64 = lab.say(survivor, "stat -c %s /var/log/consul/current").parse().unwrap();
-    let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
+    let runbook = project("runbooks/consul/quorum-loss.yaml");
+    let inventory = env.inventory();
     let lost = format!("lost={killed}:{dead}");
     let subject = [&runbook, "-i", &inventory, "-p", &lost, "-p", "canary_key=demo/old", "-p", "discard_data=true"];
     let confirm = format!("dc1@{}", &env.plan(&subject)[..8]);

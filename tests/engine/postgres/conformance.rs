@@ -45,7 +45,8 @@ async fn postgresql() {
 
 async fn events(one: &Journal, other: &Journal) -> Outcome {
     assert!(matches!(other.latest().await, Err(JournalError::NoRuns { .. })));
-    let (run, log) = (id("r1"), begin(one, "r1").await);
+    let run = id("r1");
+    let log = begin(one, "r1").await;
     let mut follower = other.follow(&run, 3);
     let written = join_all((0..200).map(|n| log.record(note(&format!("{n} '\\ \0 ü 🚢"))))).await;
     assert_eq!(other.verify(&run, None).await?, log.head());
@@ -65,7 +66,8 @@ async fn events(one: &Journal, other: &Journal) -> Outcome {
 }
 
 async fn owners(one: &Journal, other: &Journal) -> Outcome {
-    let (run, log) = (id("r1"), begin(one, "r1").await);
+    let run = id("r1");
+    let log = begin(one, "r1").await;
     let key = *log.start(unit("r1")).await?[0].key();
     for journal in [one, other] {
         assert!(matches!(journal.resume(&run, resumed()).await, Err(JournalError::Alive { .. })));
@@ -82,7 +84,8 @@ async fn owners(one: &Journal, other: &Journal) -> Outcome {
 }
 
 async fn files(one: &Journal, other: &Journal) -> Outcome {
-    let (run, log) = (id("r1"), begin(one, "r1").await);
+    let run = id("r1");
+    let log = begin(one, "r1").await;
     let large: Vec<u8> = (0..=250).cycle().take(1_200_000).collect();
     let mut kept = vec![(log.state().header().stored.clone(), b"plan".to_vec())];
     let replaced = log.artifact("dump".into(), b"first".to_vec()).await?;
@@ -108,7 +111,8 @@ async fn files(one: &Journal, other: &Journal) -> Outcome {
 async fn bundles(one: &Journal, other: &Journal) -> Outcome {
     let folder = tempfile::tempdir().expect("a folder");
     let laptop = open(&JournalLocation::local(&folder.path().join("state")));
-    let (run, log) = (id("r1"), begin(one, "r1").await);
+    let run = id("r1");
+    let log = begin(one, "r1").await;
     let key = *log.start(unit("r1")).await?[0].key();
     let output = |(blob, omitted): (BlobRef, u64)| {
         vec![EventKind::UnitOutput { key, stream: OutputStream::Stdout, blob, omitted, tail: text("") }]
@@ -185,7 +189,8 @@ async fn last_answers(one: &Journal, other: &Journal) -> Outcome {
 }
 
 async fn documents(one: &Journal, other: &Journal) -> Outcome {
-    let (old, new) = (json!({ "z": "\0", "a": 1.0 }), json!(2));
+    let old = json!({ "z": "\0", "a": 1.0 });
+    let new = json!(2);
     for (key, value) in [("b", &new), ("b", &old), ("Z", &new), ("a", &new)] {
         one.put("kind", key, value).await?;
     }
@@ -201,8 +206,10 @@ async fn documents(one: &Journal, other: &Journal) -> Outcome {
 }
 
 async fn requests(one: &Journal, other: &Journal) -> Outcome {
-    let (run, log) = (id("r1"), begin(one, "r1").await);
-    let (want, long) = (RunRequestKind::Cancel { now: true }, Duration::from_mins(1));
+    let run = id("r1");
+    let log = begin(one, "r1").await;
+    let want = RunRequestKind::Cancel { now: true };
+    let long = Duration::from_mins(1);
     assert_eq!(other.ask(&run, "withdrawn", &want, Duration::ZERO).await?, RunRequestResult::Silent);
     let mut requests = log.requests()?;
     let (reply, ()) = tokio::join!(other.ask(&run, "bob", &want, long), async {

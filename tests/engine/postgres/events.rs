@@ -82,7 +82,8 @@ pub async fn begin(journal: &Journal, run: &str) -> RunLog {
 
 /// The unit of that step.
 pub fn unit(run: &str) -> Vec<UnitStart> {
-    let (about, on) = (Some("a".into()), Some("a".into()));
+    let about = Some("a".into());
+    let on = Some("a".into());
     let unit = Unit {
         run: id(run),
         step: "stop".into(),

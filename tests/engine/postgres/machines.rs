@@ -54,7 +54,8 @@ fn another_machine_resumes_reports_and_undoes_a_killed_run() {
 fn a_frozen_process_loses_its_run_and_leaves_the_hosts_to_its_successor() {
     let Some(team) = Team::new() else { return };
     let frozen = team.half_way();
-    let (run, journal) = (id(&team.newest("run")), open(&at(&team.store.url())));
+    let run = id(&team.newest("run"));
+    let journal = open(&at(&team.store.url()));
     let runtime = tokio::runtime::Runtime::new().expect("starts");
     let is_alive = || runtime.block_on(async { journal.alive(&run).await }).expect("answers");
     frozen.signal(Signal::STOP);
@@ -75,8 +76,11 @@ fn a_frozen_process_loses_its_run_and_leaves_the_hosts_to_its_successor() {
 #[tokio::test]
 async fn who_has_lost_one_lock_gets_no_permit_and_frees_nothing() {
     let Some(server) = Postgres::start() else { return };
-    let (one, other, web) = (open(&at(&server.url())), open(&at(&server.url())), LockName::Runbook("web"));
-    let (lock, log) = (one.try_lock(web, "r1").await.unwrap(), begin(&one, "r1").await);
+    let one = open(&at(&server.url()));
+    let other = open(&at(&server.url()));
+    let web = LockName::Runbook("web");
+    let lock = one.try_lock(web, "r1").await.unwrap();
+    let log = begin(&one, "r1").await;
     // in place of 15 s without a heartbeat
     let dead = server.sql("SELECT id FROM refloat.sessions");
     server.sql(&format!(

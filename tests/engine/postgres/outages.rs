@@ -41,7 +41,8 @@ fn a_run_rides_out_a_restart_and_never_looks_dead() {
 async fn a_long_outage_ends_a_run_safely_and_a_local_journal_works_meanwhile() {
     let Some(team) = Team::new() else { return };
     let server = open(&at(&team.store.url()));
-    let (log, run) = (begin(&server, "0").await, team.half_way());
+    let log = begin(&server, "0").await;
+    let run = team.half_way();
     team.store.stop();
     team.write("go", "");
     assert!(matches!(server.alive(&id("0")).await, Err(JournalError::Postgres { .. })));
@@ -72,7 +73,8 @@ fn through(port: u16, server: &Postgres) -> JournalLocation {
 /// Carries a connection, and closes it in place of the answer to every other commit.
 async fn lose_answers(mut near: TcpStream, port: u16, commits: Arc<AtomicUsize>) -> std::io::Result<()> {
     let mut far = TcpStream::connect(("127.0.0.1", port)).await?;
-    let ((mut questions, mut client), (mut answers, mut server)) = (near.split(), far.split());
+    let (mut questions, mut client) = near.split();
+    let (mut answers, mut server) = far.split();
     let back = async {
         let mut bytes = vec![0; 1 << 16];
         while let Ok(n @ 1..) = answers.read(&mut bytes).await {
@@ -98,7 +100,8 @@ async fn a_commit_without_an_answer_counts_once_and_a_forgotten_one_ends_the_run
         patience: StorePatience::OnceOpen,
         ..through(listener.local_addr().unwrap().port(), &server)
     };
-    let (port, commits) = (server.port, Arc::new(AtomicUsize::new(0)));
+    let port = server.port;
+    let commits = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&commits);
     tokio::spawn(async move {
         while let Ok((near, _)) = listener.accept().await {

@@ -31,7 +31,8 @@ fn processes_that_start_together_make_one_schema_and_refuse_a_newer_one() {
 #[test]
 fn the_url_chooses_tls_and_its_password_never_shows() {
     let Some(team) = Team::new() else { return };
-    let (url, tls) = (team.store.url(), format!("{TESTS}/fixtures/tls"));
+    let url = team.store.url();
+    let tls = format!("{TESTS}/fixtures/tls");
     let runs = |url: &str| Process::start(team.command("one", "runs -vv").env("REFLOAT_STORE", url));
     team.on("one", "runs --help").ends(0, "REFLOAT_STORE");
     team.on("one", "runs --repair").ends(2, "--store ''");
@@ -114,7 +115,8 @@ async fn what_an_earlier_version_has_stored_is_migrated_once_and_goes_on() {
     team.write("hosts/b/there", "");
     team.on("two", "duty @3").ends(0, "b/fence: done");
 
-    let (local, shared) = (open(&JournalLocation::local(&team.path("state"))), open(&at(&team.store.url())));
+    let local = open(&JournalLocation::local(&team.path("state")));
+    let shared = open(&at(&team.store.url()));
     local.add_drill(&drill("later")).await.unwrap();
     local.put("outbox", "mail", &json!("unsent")).await.unwrap();
     let running = begin(&local, "running").await;

@@ -101,7 +101,8 @@ impl Process {
     #[track_caller]
     pub fn ends(mut self, code: i32, words: &str) -> String {
         until(words, || self.child.try_wait().expect("a child").is_some());
-        let (status, output) = (self.child.wait().expect("ended"), self.output());
+        let status = self.child.wait().expect("ended");
+        let output = self.output();
         assert!(status.code() == Some(code) && output.contains(words), "expected {code}, {words}: {status}\n{output}");
         assert!(!output.contains(PASSWORD), "{output}");
         output

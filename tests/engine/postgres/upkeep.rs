@@ -41,10 +41,13 @@ async fn changing(journal: &Journal, run: &str) -> Result<RunLog, JournalError> 
 
 pub async fn packs(one: &Journal, other: &Journal) -> Outcome {
     check(one, "c1", Verdict::Ready).await?;
-    let (run, log) = (id("c2"), one.begin(RunHeader { mode: RunMode::Check, ..opened("c2") }, &plan()).await?);
+    let run = id("c2");
+    let log = one.begin(RunHeader { mode: RunMode::Check, ..opened("c2") }, &plan()).await?;
     log.transcribe(|_, _| json!("ü"));
     log.record([note("a\nb \0"), closed(Verdict::Ready)].concat()).await?;
-    let (events, state, head) = (other.events(&run).await?, log.state(), log.head());
+    let events = other.events(&run).await?;
+    let state = log.state();
+    let head = log.head();
     let mut follower = other.follow(&run, 3);
     log.pack().await;
     drop(log);
@@ -61,7 +64,8 @@ pub async fn packs(one: &Journal, other: &Journal) -> Outcome {
     assert_eq!(one.transcript(&run).await?, Some(vec![json!("ü")]));
 
     // an undo goes on with the transcript
-    let (run, log) = (id("r1"), changing(one, "r1").await?);
+    let run = id("r1");
+    let log = changing(one, "r1").await?;
     log.transcribe(|_, _| json!(1));
     end(log, Verdict::Recovered).await?;
     assert_eq!(other.packed_like(other.summary(&run).await?.state.header(), 9).await?, [id("r1")]);

@@ -46,7 +46,8 @@ fn what_is_not_read_of_the_journal_is_unknown_with_its_reason() {
         let text = text.replace("SUDO", "true").replace("UNIT", &unit);
         env.run(&[&env.write("journal.yaml", &text), "-i", &env.inventory()])
     };
-    let (ready, never) = ("expect: [ { line: ready } ]", "never: [ { line: panic } ]");
+    let ready = "expect: [ { line: ready } ]";
+    let never = "never: [ { line: panic } ]";
 
     for program in [":", OLD] {
         run(program, "panic, no leader", never).ended(1, "speak", "\"panic, no leader\", which it must never say");

@@ -30,7 +30,8 @@ pub async fn link(tier_name: &str, shell: &str) -> Option<Arc<dyn Link>> {
         return None;
     }
     let connect = ConnectOptions { via: TransportKind::Local, ..ConnectOptions::default() };
-    let (name, address) = ("web1".to_owned(), "127.0.0.1".to_owned());
+    let name = "web1".to_owned();
+    let address = "127.0.0.1".to_owned();
     let host = HostAddr { name, address, user: None, port: None, connect };
     let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     Some(LocalTransport::with_shell(options, shell).connect(&host).await.expect("a link"))

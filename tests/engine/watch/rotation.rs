@@ -49,12 +49,14 @@ async fn follow(name: &str, shell: &str, kind: &str, breaks: u32) {
     let path = dir.path().join("app.log").display().to_string();
     std::fs::write(&path, "old\n").expect("a log");
     let mut cursor = stands(&*link, &path).await;
-    let (lines, turns) = (LINES.to_string(), ROTATIONS.to_string());
+    let lines = LINES.to_string();
+    let turns = ROTATIONS.to_string();
     let mut writer = Command::new("perl");
     writer.args(["-e", WRITER, &path, kind, &lines, &turns]).stdin(Stdio::null()).stdout(Stdio::piped());
     let writer = writer.spawn().expect("perl");
     let mut follower = LogFollower::start(&*link, None, &cursor).await.expect("a follower");
-    let (mut came, mut expected) = (Came { lines: 0, gaps: Vec::new(), reconnected: 0 }, 0);
+    let mut came = Came { lines: 0, gaps: Vec::new(), reconnected: 0 };
+    let mut expected = 0;
     while expected < LINES {
         match next(&mut follower).await {
             FollowedItem::Line { text, .. } => {

@@ -38,16 +38,21 @@ impl Random {
         let mut groups = Vec::new();
         for (at, name) in GROUPS.iter().enumerate() {
             let hosts: Vec<_> = self.some(&HOSTS, 6).into_iter().map(|host| (host, self.vars(sign))).collect();
-            let (children, mut vars) = (self.some(&GROUPS[at + 1..], 6), self.vars(sign));
+            let children = self.some(&GROUPS[at + 1..], 6);
+            let mut vars = self.vars(sign);
             vars.extend((self.below(3) == 0).then(|| format!("ansible_group_priority{sign}{}", self.below(4))));
             let text = if is_ini {
                 let hosts: Vec<_> = hosts.iter().map(|(host, vars)| format!("{host} {}", vars.join(" "))).collect();
-                let (hosts, children, vars) = (hosts.join("\n"), children.join("\n"), vars.join("\n"));
+                let hosts = hosts.join("\n");
+                let children = children.join("\n");
+                let vars = vars.join("\n");
                 format!("[{name}]\n{hosts}\n[{name}:children]\n{children}\n[{name}:vars]\n{vars}\n")
             } else {
                 let hosts: Vec<_> =
                     hosts.iter().map(|(host, vars)| format!("'{host}': {{{}}}", vars.join(", "))).collect();
-                let (hosts, children, vars) = (hosts.join(", "), children.join(", "), vars.join(", "));
+                let hosts = hosts.join(", ");
+                let children = children.join(", ");
+                let vars = vars.join(", ");
                 format!("{name}:\n  hosts: {{{hosts}}}\n  children: {{{children}}}\n  vars: {{{vars}}}\n")
             };
             groups.insert(self.below(at + 1), text);
@@ -58,7 +63,8 @@ impl Random {
 
 pub fn tree(seed: u64) -> String {
     let mut random = Random(seed);
-    let (mut sources, mut files) = (Vec::new(), Vec::new());
+    let mut sources = Vec::new();
+    let mut files = Vec::new();
     for folder in 0..=random.below(2) {
         sources.push(format!("{folder}{}", random.one(&["", "/hosts0"])));
         for file in 0..=random.below(2) {

@@ -48,7 +48,8 @@ fn only_the_hosts_of_the_play_are_refused_and_a_second_inventory_settles_it() {
         ("fact", "roles/pg/tasks/main.yml"),
         ("needed", "roles/base/vars/main.yml"),
     ] {
-        let (declared, echo) = (format!("{var}: {{ type: int, default: 1 }}"), format!("echo {{{{vars.{var}}}}}"));
+        let declared = format!("{var}: {{ type: int, default: 1 }}");
+        let echo = format!("echo {{{{vars.{var}}}}}");
         runbook(&tree, "web", &declared, &echo);
         tree.run(0, "plan t/r -i hosts");
         runbook(&tree, "db", &declared, &echo);

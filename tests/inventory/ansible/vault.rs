@@ -49,7 +49,8 @@ fn what_jinja_makes_of_a_secret_is_masked() {
 #[test]
 fn a_saved_plan_runs_resumes_and_is_undone_with_secrets_that_are_kept_nowhere() {
     let Some(tree) = project() else { return };
-    let (out, go) = (tree.path("out").display().to_string(), tree.path("go").display().to_string());
+    let out = tree.path("out").display().to_string();
+    let go = tree.path("go").display().to_string();
     let text = r#"
 runbook: t/r
 risk: reversible
@@ -78,7 +79,8 @@ steps:
 #[test]
 fn a_duty_decrypts_again() {
     let Some(tree) = project() else { return };
-    let (out, up) = (tree.path("out").display().to_string(), tree.path("up").display().to_string());
+    let out = tree.path("out").display().to_string();
+    let up = tree.path("up").display().to_string();
     let enter = format!("[sh, -c, 'test -e {up} && exec \"$@\"', away]");
     tree.write("more.yaml", &format!("hosts: {{ away: {{ connect: {{ via: exec, command: {enter} }} }} }}\n"));
     let text = r#"

@@ -16,7 +16,8 @@ fn the_servers_are_known_throughout_an_outage() {
     if !tier("consul", consul_program().map(drop)) {
         return;
     }
-    let (mut site, program) = (Site::new(), consul_program().expect("Consul"));
+    let mut site = Site::new();
+    let program = consul_program().expect("Consul");
     let addresses = [loopback(1), loopback(2)];
     certificates(&site);
     let start = |site: &Site, n: usize| {
@@ -37,7 +38,8 @@ fn the_servers_are_known_throughout_an_outage() {
         let output = command.env("CONSUL_HTTP_TOKEN", "s3cret").output().expect("it starts");
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).contains(word)
     };
-    let (survivor, lost) = (start(&site, 0), start(&site, 1));
+    let survivor = start(&site, 0);
+    let lost = start(&site, 1);
     for server in ["server-0", "server-1"] {
         until("it is in the catalog", || says("catalog nodes -stale -service consul", server));
     }

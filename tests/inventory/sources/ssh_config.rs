@@ -84,7 +84,8 @@ fn ssh_connects_by_the_alias() {
     if !tier("sshd", sshd::available()) {
         return;
     }
-    let (site, sshd) = (Site::new(), Sshd::start(""));
+    let site = Site::new();
+    let sshd = Sshd::start("");
     let keys = sshd.path("ssh_config");
     site.write(
         "config",

@@ -18,7 +18,8 @@ use refloat::text::{self, Sp};
 pub const PARSERS: &[fn(&str)] = &[runbook, inventory, template, shell, expression, selector, jinja, places];
 
 fn drawn(text: &str, read: impl FnOnce(SourceId, &mut Sources, &Diagnostics)) {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let source = sources.add("text", text);
     read(source, &mut sources, &diags);
     let found = diags.into_sorted();

@@ -17,7 +17,8 @@ use super::{kind, validator, yaml};
 
 /// The place of a node by its JSON pointer, and of its key where it has one.
 fn places(tree: &Tree, pointer: &str) -> Vec<u32> {
-    let (mut tree, mut key) = (tree, None);
+    let mut tree = tree;
+    let mut key = None;
     for word in pointer.split('/').skip(1) {
         let word = word.replace("~1", "/").replace("~0", "~");
         match &tree.value {

@@ -25,7 +25,8 @@ fn needs(graph: &Graph, from: &str, to: &str) -> bool {
 /// `REFLOAT_WRITE=1` draws it.
 #[test]
 fn picture_shows_the_crates() {
-    let (begin, end) = ("```mermaid\ngraph TD\n", "```\n");
+    let begin = "```mermaid\ngraph TD\n";
+    let end = "```\n";
     let page = root().join("docs/architecture.md");
     let text = fs::read_to_string(&page).expect("the page");
     let (before, rest) = text.split_once(begin).expect("a picture");

@@ -66,7 +66,8 @@ fn root() -> &'static Path {
 }
 
 fn read(folder: &str, ending: &str) -> Vec<File> {
-    let (mut folders, mut files) = (vec![root().join(folder)], Vec::new());
+    let mut folders = vec![root().join(folder)];
+    let mut files = Vec::new();
     while let Some(folder) = folders.pop() {
         let Ok(entries) = fs::read_dir(&folder) else { continue };
         for entry in entries {

@@ -3,7 +3,9 @@
 /// The functions and aliases that other files can use, and whose error is a string. Tests do not count.
 pub fn find(source: &str) -> Vec<&str> {
     let source = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-    let (mut found, mut in_trait, mut rest) = (Vec::new(), false, source);
+    let mut found = Vec::new();
+    let mut in_trait = false;
+    let mut rest = source;
     for line in source.split_inclusive('\n') {
         if line.starts_with(char::is_alphabetic) {
             let has = |word| line.split(' ').any(|own| own == word);

@@ -12,7 +12,8 @@ const PATH: &str = "/ops/refloat";
 /// The values of all attributes that begin with a slash, whatever their names. Only `value` is no address.
 fn addresses(html: &str) -> Vec<(String, String)> {
     let attribute = |(at, _): (usize, &str)| {
-        let (name, address) = (html[..at].rsplit(' ').next()?, html[at + 2..].split(['"', '#']).next()?);
+        let name = html[..at].rsplit(' ').next()?;
+        let address = html[at + 2..].split(['"', '#']).next()?;
         (name != "value").then(|| (name.to_owned(), address.replace("&amp;", "&")))
     };
     html.match_indices("=\"/").filter_map(attribute).collect()
@@ -20,7 +21,8 @@ fn addresses(html: &str) -> Vec<(String, String)> {
 
 /// Follows every link and live address from the board, and returns the routes that it has seen.
 fn crawl(client: &Client) -> BTreeSet<String> {
-    let (mut seen, mut open) = (BTreeSet::new(), vec![("href".to_owned(), format!("{PATH}/"))]);
+    let mut seen = BTreeSet::new();
+    let mut open = vec![("href".to_owned(), format!("{PATH}/"))];
     while let Some((name, address)) = open.pop() {
         let route = address.strip_prefix(PATH).unwrap_or_else(|| panic!("{name} leaves the server: {address}"));
         let route = route.split('?').next().expect("a path");
@@ -48,7 +50,8 @@ fn every_link_form_redirect_and_cookie_stays_below_the_path() {
     server.post("ruth", &format!("/runs/{run}/answer"), &json!({ "question": 1, "text": "web" })).json();
     server.wait_for("/approvals", |all| all["waiting"][0].is_object());
 
-    let (client, login) = (Client::new(&server.url), format!("{PATH}/login"));
+    let client = Client::new(&server.url);
+    let login = format!("{PATH}/login");
     assert_eq!(header(&client.get(&format!("{PATH}/history")), "location"), format!("{login}?next=%2Fhistory"));
     assert!(addresses(&client.get(&login).body).iter().all(|(_, address)| address.starts_with(PATH)));
     let fields = [("csrf", &*client.csrf(&login)), ("name", "ada"), ("password", PASSWORD), ("next", "/history")];

@@ -101,8 +101,10 @@ fn connections_are_limited_and_one_address_gets_half() {
 #[test]
 fn an_endless_stream_ends_after_its_time_and_when_the_server_stops() {
     for (limits, stop) in [("limits: { stream: 1s }", false), ("", true)] {
-        let (team, runtime) = (Team::new(limits), tokio::runtime::Runtime::new().expect("a runtime"));
-        let (file, diags) = (team.path("serve.yaml"), refloat::base::diag::Diagnostics::new());
+        let team = Team::new(limits);
+        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+        let file = team.path("serve.yaml");
+        let diags = refloat::base::diag::Diagnostics::new();
         let settings = ServeSettings::read(&file, &mut refloat::base::span::Sources::default(), &diags).expect("valid");
         let context =
             ChannelContext { file, controller: String::new(), variables: |_| None, redactor: Redactor::default() };
@@ -110,7 +112,8 @@ fn an_endless_stream_ends_after_its_time_and_when_the_server_stops() {
         let listener = runtime.block_on(SiteListener::bind(site)).expect("a port");
         let journal = Journal::open(&team.path("state"), Arc::new(SystemClock::default()), Redactor::default());
         let endless = get(|| async { Sse::new(futures_util::stream::pending::<Result<Event, Infallible>>()) });
-        let (url, stopping) = (listener.site.url(), CancellationToken::new());
+        let url = listener.site.url();
+        let stopping = CancellationToken::new();
         let routes = Router::new().route("/", endless);
         let served = runtime.spawn(listener.serve(routes, journal.expect("a journal"), stopping.clone()));
 

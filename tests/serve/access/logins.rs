@@ -19,7 +19,8 @@ fn a_link_logs_in_once_with_all_roles() {
     assert_eq!(run(&team, &["serve", "link"]).0, 6);
     let server = team.serve(&[]);
     let output = server.output();
-    let (link, client) = (between(&output, "Open ", "\n"), Client::new(&server.url));
+    let link = between(&output, "Open ", "\n");
+    let client = Client::new(&server.url);
     client.me().refused(401, r#"{"error":"you are not logged in"#);
     assert!(client.get("/login").body.contains("refloat serve link"));
     assert_eq!(client.send(link, &["--head"]).status, 200);
@@ -100,7 +101,8 @@ fn a_login_returns_only_to_pages_of_this_server() {
     let server = team.serve(&[]);
     let client = Client::new(&server.url);
     let form = client.get(header(&client.get("/history?q=a%20b"), "location"));
-    let (wanted, csrf) = (between(&form.body, r#"name="next" value=""#, "\""), client.csrf("/login"));
+    let wanted = between(&form.body, r#"name="next" value=""#, "\"");
+    let csrf = client.csrf("/login");
     let after = |next: &str| {
         let login = client.post("/login", &[("csrf", &csrf), ("name", "ana"), ("password", PASSWORD), ("next", next)]);
         header(&login, "location").to_owned()
@@ -117,7 +119,8 @@ fn a_login_returns_only_to_pages_of_this_server() {
 fn each_post_with_a_cookie_needs_its_own_csrf_token() {
     let team = team("");
     let server = team.serve(&[]);
-    let (client, other) = (Client::new(&server.url), Client::new(&server.url));
+    let client = Client::new(&server.url);
+    let other = Client::new(&server.url);
     for csrf in [other.csrf("/login"), String::new(), other.csrf("/login")] {
         client.post("/login", &[("csrf", &csrf), ("name", "ana"), ("password", PASSWORD)]).refused(403, "has expired");
     }
@@ -156,7 +159,8 @@ fn strangers_get_only_the_public_paths_and_all_get_the_security_headers() {
 #[test]
 fn a_session_outlasts_a_restart_but_not_its_user_password_or_roles() {
     let team = team("");
-    let (first, before) = (team.serve(&[]), team.read("serve.yaml"));
+    let first = team.serve(&[]);
+    let before = team.read("serve.yaml");
     let mut client = Client::new(&first.url);
     client.log_in("ana", PASSWORD);
     drop(first);
@@ -173,7 +177,8 @@ fn a_session_outlasts_a_restart_but_not_its_user_password_or_roles() {
 #[tokio::test]
 async fn sessions_expire_and_are_pruned() {
     let team = team("");
-    let (mut client, before) = (Client::new(""), team.read("serve.yaml"));
+    let mut client = Client::new("");
+    let before = team.read("serve.yaml");
     for limits in ["", "limits: { session: 1s }"] {
         team.write("serve.yaml", &format!("{before}{limits}"));
         let server = team.serve(&[]);
@@ -188,7 +193,8 @@ async fn sessions_expire_and_are_pruned() {
 
 #[test]
 fn roles_add_up_by_user_group_and_area() {
-    let (team, hash) = (Team::bare(), hash());
+    let team = Team::bare();
+    let hash = hash();
     let text = format!(
         "users:\n  ana: {{ password: '{hash}', groups: [dba] }}\n  dba: {{ password: '{hash}' }}\n\
          roles:\n  - {{ users: ana, may: view }}\n  - {{ groups: dba, may: run, areas: [db] }}\n"
@@ -208,11 +214,13 @@ fn roles_add_up_by_user_group_and_area() {
 fn a_persons_token_is_that_person() {
     let team = Team::bare();
     let (_, printed) = run(&team, &["serve", "token", "laptop", "--user", "ana"]);
-    let (token, entry) = (between(&printed, "", "\n"), between(&printed, "\n\n", "\n\n"));
+    let token = between(&printed, "", "\n");
+    let entry = between(&printed, "\n\n", "\n\n");
     assert!(!entry.contains(token));
     team.write("serve.yaml", &settings(entry));
     let server = team.serve(&[]);
-    let (program, browser) = (Client::new(&server.url).with(&["--oauth2-bearer", token]), Client::new(&server.url));
+    let program = Client::new(&server.url).with(&["--oauth2-bearer", token]);
+    let browser = Client::new(&server.url);
     browser.log_in("ana", PASSWORD);
     assert_eq!(program.me().json(), browser.me().json());
     assert_eq!(program.get("/").status, 200);
@@ -227,7 +235,8 @@ fn a_password_is_hashed_from_a_file_or_typed_unseen() {
     team.write("typed", "\u{feff}another password\r\n");
     let typed = File::open(team.path("typed")).expect("a file");
     let output = team.command(&["serve", "password"]).stdin(typed).capture();
-    let (hash, text) = (output.out, team.read("serve.yaml"));
+    let hash = output.out;
+    let text = team.read("serve.yaml");
     team.write("serve.yaml", &text.replace(between(&text, "'", "'"), hash.trim_end()));
     let server = team.serve(&[]);
     assert_eq!(Client::new(&server.url).log_in("ana", "another password").status, 303);

@@ -26,7 +26,8 @@ fn eve() -> Value {
 
 impl Sso {
     fn start(algorithm: &str, method: &str, keys: &str) -> Option<Self> {
-        let (browser, team) = (Browser::find()?, Team::bare());
+        let browser = Browser::find()?;
+        let team = Team::bare();
         team.write("oidc.secret", "a secret: with+signs%\r\n");
         team.write("person.json", &json!({ "claims": eve() }).to_string());
         let mut node = Command::new("node");
@@ -56,7 +57,8 @@ impl Sso {
     fn log_in(&self, person: &Value) -> Response {
         self.team.write("person.json", &person.to_string());
         let (client, back) = self.visit();
-        let (login, me) = (client.get(&back), client.me());
+        let login = client.get(&back);
+        let me = client.me();
         if me.status == 200 { me } else { login }
     }
 }
@@ -72,7 +74,8 @@ impl Drop for Sso {
 #[ignore = "needs a download"]
 fn a_code_logs_in_once_and_only_the_browser_that_asked() {
     let Some(sso) = Sso::start("RS256", "client_secret_basic", SECRET) else { return };
-    let ((client, back), (other, others_back)) = (sso.visit(), sso.visit());
+    let (client, back) = sso.visit();
+    let (other, others_back) = sso.visit();
     other.get(&back).refused(403, "did not start in this browser");
     // PKCE: a foreign code is of no use with one's own state
     let swapped = others_back.replace(between(&others_back, "code=", "&"), between(&sso.visit().1, "code=", "&"));

@@ -15,7 +15,8 @@ use crate::support::until;
 #[test]
 fn logins_follow_the_file_and_a_mistake_is_reported() {
     let team = Team::new("");
-    let (server, first) = (team.serve(&[]), team.read("serve.yaml"));
+    let server = team.serve(&[]);
+    let first = team.read("serve.yaml");
     let client = Client::new(&server.url);
     let as_vera = |path: &str| client.send(path, &["--oauth2-bearer", &token("vera")]).body;
     let mut stream = TcpStream::connect(server.url.trim_start_matches("http://")).expect("it listens");

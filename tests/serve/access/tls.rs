@@ -63,7 +63,8 @@ fn the_documented_nginx_works() {
     // a name that the certificate has
     let url = "https://server.dc1.consul";
     let team = team(&format!("url: {url}\nproxy: 127.0.0.1"));
-    let (server, socket) = (team.serve(&[]), format!("{}/nginx.sock", team.root().display()));
+    let server = team.serve(&[]);
+    let socket = format!("{}/nginx.sock", team.root().display());
     team.write("fullchain.pem", &fixture("server.pem"));
     team.write("privkey.pem", &fixture("server.key"));
     let site = between(include_str!("../../../docs/access.md"), "```nginx\n", "```")

@@ -373,7 +373,8 @@ fn a_password_in_an_ansible_inventory_is_used_and_not_stored() {
     let Some(fleet) = Fleet::up(1) else { return };
     fleet.set_password(1, "ops", CANARY);
     fleet.prepare(&[""], TWO_STEPS);
-    let (address, config) = (&fleet.lab.hosts()[0].address, fleet.lab.ssh_config_path());
+    let address = &fleet.lab.hosts()[0].address;
+    let config = fleet.lab.ssh_config_path();
     let login = format!("ansible_host={address} ansible_user=ops ansible_ssh_common_args='-F {}'", config.display());
     fleet.write("hosts.ini", format!("[nodes]\nnode-1 {login} ansible_become_password={CANARY}\n"));
     for verb in ["run book.yaml", "plan book.yaml --out plan.json", "bundle bundle.tgz --binary /bin/true"] {

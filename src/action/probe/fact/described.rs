@@ -32,7 +32,8 @@ pub(super) fn complete(fact: &FactProbe, subject: &str, described: Option<Json>,
     let missing = || json!({ "error": format!("the test does not describe `{} {subject}`", fact.key()) });
     let given = described.unwrap_or_else(|| if has_default { json!({}) } else { missing() });
     let has = |field: &str| !given[field].is_null();
-    let (entries, free) = (given["index"].as_u64().is_some_and(|index| index > 0), free_percent << 30);
+    let entries = given["index"].as_u64().is_some_and(|index| index > 0);
+    let free = free_percent << 30;
     let usual = match fact {
         FactProbe::RaftLog(_) | FactProbe::EtcdLog(_) if has("unmounted") => {
             json!({ "state": "unknown", "error": super::not_mounted(given["unmounted"].as_str().unwrap_or_default()) })

@@ -85,9 +85,11 @@ async fn read(fact: &FactProbe, subject: &str, host: &Reader<'_>, scope: &dyn Sc
             json(launch::find(host, &subject).await.first())
         }
         FactProbe::Settings(asked) => {
-            let (service, programs) = (text(&asked.service)?, all(&asked.program, scope)?);
+            let service = text(&asked.service)?;
+            let programs = all(&asked.program, scope)?;
             let query = query(asked, all(&asked.default_files, scope)?);
-            let (except, with_disabled) = (asked.except.to_vec(), query.prefer.is_some());
+            let except = asked.except.to_vec();
+            let with_disabled = query.prefer.is_some();
             let subject = LaunchSubject { service, programs, except, next_start: asked.next_start, with_disabled };
             let launches = launch::find(host, &subject).await;
             json(settings::read(host, launches, &query).await)
@@ -207,7 +209,8 @@ fn take_secrets(fact: &FactProbe, result: &mut Json) -> Vec<(String, String)> {
 
 /// Whether a guard without `that` holds, and the finding in a few words.
 fn verdict(fact: &FactProbe, result: &Json) -> (bool, String) {
-    let (text, is) = (|field: &str| result[field].as_str(), |field: &str| result[field] == true);
+    let text = |field: &str| result[field].as_str();
+    let is = |field: &str| result[field] == true;
     let fails = |why: String| (false, why);
     if let Some(error) = text("error").or(text("damage")) {
         return fails(error.to_owned());

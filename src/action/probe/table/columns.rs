@@ -22,7 +22,8 @@ pub(super) struct Column {
 
 impl Column {
     fn of(head: &Words, words: Range<usize>) -> Self {
-        let (name, is_joined) = (head.text(words.clone()).to_owned(), words.len() > 1);
+        let name = head.text(words.clone()).to_owned();
+        let is_joined = words.len() > 1;
         Self { name, place: head.place(words), is_joined, may_be_several: false }
     }
 }
@@ -116,7 +117,8 @@ pub(super) fn of_rows(head: &Words, rows: &[Words]) -> Vec<Column> {
         Some(pair) if is_tight(pair) => is_always_split(at) && is_tight(&head.all[at..]),
         _ => true,
     };
-    let (mut columns, mut first) = (Vec::new(), 0);
+    let mut columns = Vec::new();
+    let mut first = 0;
     for last in (0..head.all.len()).filter(|at| ends(*at)) {
         let may_be_several = (first..last).any(is_always_split);
         columns.push(Column { may_be_several, ..Column::of(head, first..last + 1) });

@@ -40,7 +40,8 @@ pub(super) fn by_bars(frame: &Frame<'_>) -> Result<Table, Unread> {
     let names: Vec<String> = head[inside.clone()].iter().map(|name| name.trim().to_owned()).collect();
     let is_padded = frame.ruler.is_some() && head[inside.clone()].iter().all(|name| name.ends_with(' '));
 
-    let (mut rows, mut open) = (Vec::<Vec<String>>::new(), vec![false; names.len()]);
+    let mut rows = Vec::<Vec<String>>::new();
+    let mut open = vec![false; names.len()];
     for line in frame.body.iter().filter(|line| !line.is_blank() || head.len() == 1) {
         let pieces = pieces(line.text, &head, frame).ok_or(Unread::Misfit(line.number, names.len()))?;
         let is_new = !open.contains(&true);
@@ -119,7 +120,8 @@ fn pieces<'a>(line: &'a str, head: &[&str], frame: &Frame<'_>) -> Option<Vec<&'a
         return Some(all);
     }
     let below = |measure: &Measure| {
-        let (mut pieces, mut rest) = (Vec::new(), line);
+        let mut pieces = Vec::new();
+        let mut rest = line;
         for name in &head[..head.len() - 1] {
             let (at, bar) = rest.match_indices(BARS).find(|(at, _)| measure(&rest[..*at]) == measure(name))?;
             pieces.push(&rest[..at]);

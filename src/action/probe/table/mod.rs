@@ -81,7 +81,8 @@ impl<'a> Frame<'a> {
         static FOOTER: LazyLock<Regex> = LazyLock::new(|| {
             Regex::new(r"^(?:\(([0-9]+) \p{L}+\)|([0-9]+) rows? in set\b.*)$").expect("a valid pattern")
         });
-        let (mut lines, mut is_apart) = (Vec::new(), false);
+        let mut lines = Vec::new();
+        let mut is_apart = false;
         for (number, text) in (1..).zip(text.lines()) {
             let line = Line { number, text, is_apart };
             is_apart = line.is_blank();

@@ -83,7 +83,8 @@ fn doubt_differences(table: &mut Table, raw: &[Vec<Value>], lines: &[Line<'_>]) 
 /// Refuses a line that lacks its first cell and most others, as when lsblk lists a second mount point.
 fn refuse_wrapped(table: &Table, lines: &[Line<'_>]) -> Result<(), Unread> {
     for (pair, line) in table.rows.windows(2).zip(lines.iter().skip(1)) {
-        let (above, row) = (&pair[0], &pair[1]);
+        let above = &pair[0];
+        let row = &pair[1];
         let filled: Vec<usize> = (0..row.len()).filter(|at| !row[*at].is_null()).collect();
         if row[0].is_null() && 2 * filled.len() <= row.len() && filled.iter().all(|at| !above[*at].is_null()) {
             return Err(Unread::Wrapped(line.number));
@@ -172,7 +173,9 @@ impl<'a> Layout<'a> {
 
     /// The cells of a row that is not lined up: a word for each column, and the rest for the last.
     fn counted(&self, row: &Words, has_only_words: bool, may_end_early: bool) -> Option<Vec<Cell>> {
-        let (words, last, count) = (&row.all, self.columns.last()?, self.columns.len());
+        let words = &row.all;
+        let last = self.columns.last()?;
+        let count = self.columns.len();
         let word = |at: usize| if at < words.len() { Cell::Words(at..at + 1) } else { Cell::Empty };
         let mut cells: Vec<Cell> = (0..count).map(word).collect();
         let Some(rest) = words.get(count - 1) else {
@@ -211,7 +214,8 @@ impl<'a> Layout<'a> {
 /// The rows and their first lines. Some versions of df give a long name of a file system a line of its own.
 fn unwrapped<'a>(head: &Words, lines: &[Line<'a>], measure: Measure) -> (Vec<Line<'a>>, Vec<Words>) {
     let first = if head.all.len() > 1 && head.text(0..1) == "Filesystem" { head.all.first() } else { None };
-    let (mut starts, mut rows) = (Vec::new(), Vec::<Words>::new());
+    let mut starts = Vec::new();
+    let mut rows = Vec::<Words>::new();
     for line in lines {
         let mut row = Words::of(line.text, measure);
         let goes_on = first.filter(|first| row.all[0].place.start > first.place.end);

@@ -39,7 +39,9 @@ pub(super) struct Words {
 
 impl Words {
     pub fn of(text: &str, measure: Measure) -> Self {
-        let (mut all, mut byte, mut place) = (Vec::new(), 0, 0);
+        let mut all = Vec::new();
+        let mut byte = 0;
+        let mut place = 0;
         for piece in text.split_inclusive(char::is_whitespace) {
             let word = piece.trim_end();
             let length = measure(word);

@@ -219,7 +219,8 @@ groups: { all_db: { children: db }, db: { hosts: "db-*", vars: { slots: [ 1, "2"
 "#;
 
     fn load(text: &str) -> Inventory {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let source = sources.add("i.yaml", text);
         let inventory = Inventory::from_sources(&[(source, PathBuf::from("/i"))], &sources, &diags);
         assert!(!diags.has_errors(), "{:?}\n{text}", diags.into_sorted());

@@ -122,7 +122,8 @@ fn refuse_other(file: &Path) -> Result<(), Exit> {
 
 impl Bundle {
     fn make(args: &BundleArgs, common: &CommonArgs) -> Result<Self, Exit> {
-        let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+        let mut sources = Sources::default();
+        let diags = Diagnostics::new();
         let inventory = load::inventory(&args.inventory, RefreshPolicy::Now, &mut sources, &diags);
         let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
         let (Some(inventory), Exit::Ok) = (inventory, exit) else { return Err(Exit::Text) };
@@ -175,7 +176,8 @@ impl Bundle {
         let content = fs::read(&binary).map_err(|error| failed(&binary, &error))?;
         let is_static = is_static(&content);
         entries.insert("refloat".into(), Entry { mode: 0o755, content });
-        let (unknown, left_out) = (ssh.unknown, project.left_out);
+        let unknown = ssh.unknown;
+        let left_out = project.left_out;
         let mut bundle = Self { at, inventory, portable, unknown, left_out, entries, is_static };
         let readme = bundle.readme().into_bytes();
         bundle.entries.insert("README".into(), Entry { mode: 0o644, content: readme });

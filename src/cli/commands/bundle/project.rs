@@ -40,12 +40,14 @@ impl ProjectFiles {
     /// `secret` are neither read nor packed.
     pub fn read(secret: &[PathBuf]) -> Result<Self, Exit> {
         let mut secret: BTreeSet<FileId> = secret.iter().filter_map(|file| id(file)).collect();
-        let (mut books, mut files) = (Vec::new(), tests_and_drills());
+        let mut books = Vec::new();
+        let mut files = tests_and_drills();
         for file in project::catalog().into_iter().map(|one| one.file) {
             if id(&file).is_some_and(|id| secret.contains(&id)) {
                 continue;
             }
-            let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+            let mut sources = Sources::default();
+            let diags = Diagnostics::new();
             let loaded = project::runbook(&file, None, &mut sources, &diags);
             // a built-in runbook is valid, unless the user has another version of a part of it
             let loaded = if built_in::is_below(&file) || !diags.has_errors() { loaded } else { None };
@@ -95,7 +97,8 @@ fn is_changed_part(file: &Path) -> bool {
 
 /// The tests and drills, and the files that they load. Those that cannot be read are of no use elsewhere either.
 fn tests_and_drills() -> Vec<PathBuf> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let mut files = project::files_of(FileKind::Test, &[], &diags);
     files.retain(|file| load_test(file, &mut sources, &diags).is_some());
     for file in project::files_of(FileKind::Drill, &[], &diags) {

@@ -62,7 +62,8 @@ impl<'a> Choice<'a> {
         transport: &Arc<SharedLinks>,
         handle: &CancelHandle,
     ) {
-        let (args, occasion) = (self.args, self.common.caller.occasion());
+        let args = self.args;
+        let occasion = self.common.caller.occasion();
         let mut coverage = self.coverage(journal, table).await;
         let mut earlier = coverage.as_ref().map(CheckCoverage::names).unwrap_or_default();
         if let Some(journal) = journal {
@@ -78,7 +79,8 @@ impl<'a> Choice<'a> {
             let lapsed = table.no_longer_applying(journal, plans, &found).await;
             tell_of_missing(&lapsed.inspect_err(|error| print::failure(error)).unwrap_or_default());
         }
-        let (named, scope) = ((&args.runbooks[..], occasion), (args.scope(), &found));
+        let named = (&args.runbooks[..], occasion);
+        let scope = (args.scope(), &found);
         print::warnings(&check::apply_surveys((plans, table), named, scope, journal, transport, &handle.cancel).await);
         if let Some((journal, coverage)) = journal_of_choice.zip(coverage.as_mut()) {
             let dropped = table.no_longer_checked(coverage, plans);

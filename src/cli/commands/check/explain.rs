@@ -10,7 +10,8 @@ use refloat_transport::recording_link::{LinkRecorder, LinkRequest};
 
 /// Counts the commands that the author wrote, and shows all requests on standard output if `explain` is set.
 pub fn observe(commands: &Arc<AtomicU32>, explain: bool) -> LinkRecorder {
-    let (commands, shown) = (Arc::clone(commands), Mutex::new(HashSet::new()));
+    let commands = Arc::clone(commands);
+    let shown = Mutex::new(HashSet::new());
     Arc::new(move |host: &str, request: LinkRequest<'_>| {
         if matches!(request, LinkRequest::Ask(ask) if ask.call.is_empty()) {
             commands.fetch_add(1, Ordering::Relaxed);

@@ -244,7 +244,8 @@ impl Terminal<'_> {
         (channels, inventory): (Option<&Notifier>, &[String]),
     ) -> Vec<CheckedRunbook> {
         let mut checked: Vec<CheckedRunbook> = Vec::new();
-        let (all, urgent) = (plans.len(), if channels.is_some() { check::urgent(&plans) } else { Vec::new() });
+        let all = plans.len();
+        let urgent = if channels.is_some() { check::urgent(&plans) } else { Vec::new() };
         let mut plans: Vec<_> = plans.into_iter().enumerate().collect();
         plans.sort_by_key(|(at, _)| !urgent.contains(at));
         let places: Vec<usize> = plans.iter().map(|(at, _)| *at).collect();
@@ -324,7 +325,9 @@ impl Terminal<'_> {
             }
             OutputFormat::Text | OutputFormat::Json => Box::new(report::SilentReporter),
         };
-        let (log, transport, handle) = (session.run.log.clone(), Arc::clone(&self.transport), self.handle.clone());
+        let log = session.run.log.clone();
+        let transport = Arc::clone(&self.transport);
+        let handle = self.handle.clone();
         let ended =
             execute::attend_with(session, AnswerArgs::default(), transport, reporter, handle, self.common).await;
         Some((ended.map_or_else(|exit| exit, |closed| check::exit(closed.verdict)), log.state()))

@@ -37,8 +37,8 @@ pub fn run(
         let options =
             TransportOptions { passwords: password.read(&handle).await?, ..env::ssh_options(RunId::generate()) };
         let journal = Journal::write_at(&runtime::location(common)?).or_exit(Exit::Unreachable)?;
-        let (links, mut diagnoser) =
-            (Arc::new(SharedLinks::new(options, None)), Diagnoser { inventory, sources, scope });
+        let links = Arc::new(SharedLinks::new(options, None));
+        let mut diagnoser = Diagnoser { inventory, sources, scope };
         let stored = Box::pin(diagnoser.read_cluster((survey, files), &journal, &links, &handle.cancel)).await;
         links.close().await;
         stored.map(|()| Exit::Ok).or_exit(Exit::Unreachable)

@@ -115,7 +115,8 @@ async fn delete(looker: &Looker<'_>, all: &[KeptCopies], names: &[String]) -> Ex
     let is_named = |copy: &KeptCopy, name: &String| copy.run == *name || copy.place() == *name;
     for (survey, KeptCopies { service, copies, .. }) in looker.surveys.iter().zip(all) {
         let chosen = names.iter().filter(|name| copies.iter().any(|copy| is_named(copy, name)));
-        let (chosen, runbook) = (chosen.map(String::as_str).collect::<Vec<_>>(), copies_runbook(service));
+        let chosen = chosen.map(String::as_str).collect::<Vec<_>>();
+        let runbook = copies_runbook(service);
         let book = CatalogEntry::read(project::find(Path::new(&runbook), ".yaml")).book;
         if chosen.is_empty() {
             continue;

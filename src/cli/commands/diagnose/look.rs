@@ -118,8 +118,8 @@ impl<'a> Looker<'a> {
     ) -> Result<Look, Exit> {
         let names: Vec<&str> = self.surveys.iter().map(|survey| service(&survey.name)).collect();
         let progress = with_progress.then(|| ProgressLine::show(&format!("Reading the hosts of {}", names.join(", "))));
-        let (at, past) =
-            (SystemClock::default().now(), async { DiagnosisHistory::read(env::location(self.common)?).await });
+        let at = SystemClock::default().now();
+        let past = async { DiagnosisHistory::read(env::location(self.common)?).await };
         let (mut diagnosis, past) =
             tokio::join!(diagnoser.diagnose(&self.surveys, links.clone(), &self.handle.cancel), past);
         if self.handle.is_cancelled() {

@@ -45,7 +45,8 @@ pub fn run(args: &DiagnoseArgs, common: &CommonArgs) -> Result<Exit, Exit> {
             Ok(look) => {
                 if let Some(run) = looker.halfway(&look) {
                     let retry = if run.is_cut_off() { "" } else { " --retry-failed" };
-                    let (id, state) = (&run.run, &run.state);
+                    let id = &run.run;
+                    let state = &run.state;
                     print::warnings(&[format!(
                         "run {id} has stopped halfway ({state}); to finish it first: refloat resume {id}{retry}"
                     )]);

@@ -71,7 +71,8 @@ impl<'a> ClusterSearch<'a> {
     ) -> Result<Vec<Survey>, Exit> {
         let mut failures = self.look(diagnoser, &mut surveys, links, true).await?;
         let silent = links.failures().into_iter().map(|(host, _)| host.name).collect::<Vec<_>>();
-        let (mut offered, typed) = (IndexSet::new(), diagnoser.inventory.hosts().len());
+        let mut offered = IndexSet::new();
+        let typed = diagnoser.inventory.hosts().len();
         while let Some(list) = self.with_members(&mut offered).await? {
             self.list = Some(list);
             (diagnoser.inventory, diagnoser.sources) = load::fresh(&self.inventory(), self.common)?;
@@ -219,7 +220,8 @@ impl<'a> ClusterSearch<'a> {
                 "found no server of a system that refloat knows there, and no client that knows one; name a server",
             );
         } else {
-            let (runbooks, word) = (project::catalog(), self.list.as_deref().unwrap_or_default().trim_end_matches(','));
+            let runbooks = project::catalog();
+            let word = self.list.as_deref().unwrap_or_default().trim_end_matches(',');
             let names: Vec<String> = runbooks.iter().map(CatalogEntry::name).collect();
             let area = nearest(word, names.iter().filter_map(|name| Some(name.split_once('/')?.0)));
             let area = if word.contains(|c: char| c.is_ascii_digit()) { None } else { area };
@@ -254,7 +256,8 @@ impl<'a> ClusterSearch<'a> {
                         .to_owned(),
                 ),
                 Some(list) if !system.is_complete => {
-                    let (found, hosts) = (&diagnosis.findings[survey], system.hosts.join(","));
+                    let found = &diagnosis.findings[survey];
+                    let hosts = system.hosts.join(",");
                     let way_on = format!(
                         "{}If there are other servers, name them too: `{} OTHER...`. If there are none: \
                          refloat diagnose {} -i {list} -p servers={hosts}",

@@ -57,7 +57,8 @@ struct Sitting<'a> {
 
 /// Goes on from the first diagnosis, which has been shown.
 pub(super) async fn stay(looker: Looker<'_>, mut look: Look) -> Exit {
-    let (skipped, agreed) = (HashSet::new(), Agreed::default());
+    let skipped = HashSet::new();
+    let agreed = Agreed::default();
     let mut sitting =
         Sitting { looker, last: None, started: None, skipped, awaited: None, waits: false, agreed, takeover: None };
     let ended = sitting.until_whole(&mut look).await;
@@ -168,7 +169,8 @@ impl Sitting<'_> {
         if look.view.state == Health::Healthy || is_mistake || !self.looker.search.has_all_members() {
             return Ok(Choice::Leave);
         }
-        let (awaited, handle) = (awaited(look), &self.looker.handle);
+        let awaited = awaited(look);
+        let handle = &self.looker.handle;
         let was_asked = self.waits || self.awaited.as_ref() == Some(&awaited);
         if !self.waits {
             look.diagnosis.keep_away().for_each(|advice| errln!("{}", escape(advice)));
@@ -254,7 +256,9 @@ impl Sitting<'_> {
 
     async fn offer_recovery(&self, look: &Look, at: usize, is_agreed: bool) -> Result<Option<Choice>, Exit> {
         let Some((recovery, proposed)) = look.diagnosis.recoveries().nth(at) else { return Ok(None) };
-        let (book, handle, mut params) = (&recovery.book, &self.looker.handle, proposed.params.clone());
+        let book = &recovery.book;
+        let handle = &self.looker.handle;
+        let mut params = proposed.params.clone();
         let is_same = |run: &RunArgs| run.runbook == Some(recovery.argument().into()) && run.param.starts_with(&params);
         if self.last == Some(Exit::Ok) && self.started.as_deref().is_some_and(is_same) {
             errln!("This has just run, and the trouble is still there.");
@@ -336,7 +340,9 @@ impl Sitting<'_> {
 
     /// Looks until something has changed, or the person presses Enter.
     async fn wait(&self, before: &Look) -> Result<Look, Exit> {
-        let (gist, lines, [mut pause, longest]) = (check::gist(&before.view, &before.away), TypedLines::here(), PAUSES);
+        let gist = check::gist(&before.view, &before.away);
+        let lines = TypedLines::here();
+        let [mut pause, longest] = PAUSES;
         lines.discard().await;
         errln!("Waiting for {}. Enter looks now; Ctrl-C leaves.", awaited(before));
         loop {

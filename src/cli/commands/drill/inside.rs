@@ -49,7 +49,8 @@ pub fn run(
         print::errors_as_json();
     }
     let lab = Lab::open(dir).map_err(|error| lab::failed(&error))?;
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let outputs = LabDrills::read(&lab).map_err(|error| lab::failed(&error))?.outputs();
     let made = load_drill(file, &mut sources, &diags).and_then(|mut loaded| {
         let case = loaded.drill.cases.iter().find(|case| Some(case.name.value.as_str()) == variant)?.clone();

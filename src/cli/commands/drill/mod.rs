@@ -123,8 +123,11 @@ impl Selected {
 
 /// Reads and checks every drill, and selects the variant.
 fn choose(args: &DrillArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let (mut selected, mut files, mut destructive) = (Vec::new(), Vec::new(), false);
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
+    let mut selected = Vec::new();
+    let mut files = Vec::new();
+    let mut destructive = false;
     for path in project::files_of(FileKind::Drill, &args.files, &diags) {
         let Some(mut loaded) = load_drill(&path, &mut sources, &diags) else { continue };
         let drill = Arc::new(loaded.drill.clone());

@@ -132,7 +132,8 @@ pub fn run(args: &DrillArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 
 /// The name of a drill, and its key `random`.
 fn load(file: &Path, common: &CommonArgs) -> Result<(String, RandomSettings), Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let drill = load_drill(file, &mut sources, &diags).map(|loaded| loaded.drill);
     if let Some(drill) = drill.as_ref().filter(|drill| drill.random.is_none() && !diags.has_errors()) {
         diags
@@ -213,7 +214,8 @@ impl Player<'_> {
 
     /// Plays, judges and reduces an outage; `None` if the user cancelled it.
     fn play_one(&self, seed: Option<u64>, outage: GeneratedOutage) -> std::io::Result<Option<Played>> {
-        let (name, clock) = (seed.map_or_else(|| "outage".to_owned(), |seed| seed.to_string()), SystemClock::default());
+        let name = seed.map_or_else(|| "outage".to_owned(), |seed| seed.to_string());
+        let clock = SystemClock::default();
         let (mut record, folder) = self.play(&name, &outage)?;
         if self.is_cancelled() {
             return Ok(None);

@@ -115,7 +115,8 @@ impl DrillRunner<'_> {
     /// Runs a drill in a lab that is up. Its time says nothing about a new lab, so the history does not get it.
     fn run_again(&self, selected: &Selected, dir: &Path) -> Result<EndedDrill, LabError> {
         let lab = Lab::open(dir)?;
-        let (_claim, kept) = (LabDrills::claim(&lab)?, LabDrills::read(&lab)?);
+        let _claim = LabDrills::claim(&lab)?;
+        let kept = LabDrills::read(&lab)?;
         kept.check(&lab, &selected.case)?;
         let state = kept.state(&lab);
         progress::reused(self.common, kept.outputs().is_some(), &state);

@@ -13,11 +13,14 @@ use refloat_text::{Tree, is_snake};
 
 /// The text of the file. Comments at its top list everything that could not be converted.
 pub fn text(inventory: &Inventory, sources: &Sources) -> String {
-    let (mut secrets, mut notes, mut last) = (HashSet::new(), BTreeSet::new(), HashMap::new());
+    let mut secrets = HashSet::new();
+    let mut notes = BTreeSet::new();
+    let mut last = HashMap::new();
     for host in inventory.hosts() {
         notes.extend(values::notes(host).map(|(why, span)| (span, why.to_owned())));
         for (name, var) in host.vars.iter() {
-            let (tree, is_hidden) = (var.value.as_ref().unwrap_or(&var.written), values::is_hidden(host, name, &var));
+            let tree = var.value.as_ref().unwrap_or(&var.written);
+            let is_hidden = values::is_hidden(host, name, &var);
             let is_last = |(last, was_hidden): (Arc<Tree>, bool)| Arc::ptr_eq(&last, tree) && was_hidden == is_hidden;
             // most values are those of the host before
             if var.value.is_ok() && last.insert(name, (Arc::clone(tree), is_hidden)).is_some_and(is_last) {

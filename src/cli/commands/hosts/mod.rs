@@ -62,7 +62,8 @@ struct Failure {
 }
 
 pub fn run(args: &HostsArgs, common: &CommonArgs) -> Result<Exit, Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let refresh = if args.ping { RefreshPolicy::Now } else { RefreshPolicy::IfMissing };
     let mut inventory = load::inventory(&args.inventory, refresh, &mut sources, &diags);
     if let Some(inventory) = &mut inventory {
@@ -146,7 +147,8 @@ fn text(rows: &[Row<'_>]) -> String {
     if rows.is_empty() {
         return "No matching hosts.\n".to_owned();
     }
-    let (pinged, width) = (rows.iter().any(|row| row.pinged.is_some()), print::look().width);
+    let pinged = rows.iter().any(|row| row.pinged.is_some());
+    let width = print::look().width;
     let mut cells = vec![["host", "address", "groups", "user", "via", "from", "answers"].map(str::to_owned)];
     cells.extend(rows.iter().map(|row| {
         let (user, way) = connection(row.host);

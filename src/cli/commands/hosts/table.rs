@@ -51,7 +51,8 @@ fn lines(columns: &[ColumnFit], row: &[String], widths: &[usize]) -> String {
         let cell = cut(cell, *width);
         format!("{cell}{}{GAP}", " ".repeat(width.saturating_sub(cell.width())))
     };
-    let (mut text, mut start) = (String::new(), row.iter().zip(widths).map(padded).collect::<String>());
+    let mut text = String::new();
+    let mut start = row.iter().zip(widths).map(padded).collect::<String>();
     let lines = if columns.ends_with(&[ColumnFit::Folded]) { folded(end, *room) } else { vec![cut(end, *room)] };
     for line in lines {
         text.extend([(start.clone() + &line).trim_end(), "\n"]);

@@ -52,7 +52,8 @@ fn warnings(path: &Path, markup: Option<&Markup>, draft: &RunbookDraft) -> Vec<S
 }
 
 fn print_next_steps(name: &str, file: &Path, draft: &RunbookDraft, has_hosts: bool) {
-    let (steps, params) = (count(draft.steps, "step"), count(draft.params.len(), "param"));
+    let steps = count(draft.steps, "step");
+    let params = count(draft.params.len(), "param");
     outln!("wrote {}: {steps}, {} with commands; {params}", file.display(), draft.commands);
     if draft.commands == 0 {
         outln!("\nNo command was found, so it only shows the words of the page.");

@@ -20,8 +20,10 @@ pub async fn run(client: &ApiClient, args: &AttachArgs, common: &CommonArgs) -> 
         let mut latest: RunPage = client.get("/runs?limit=1").await?;
         latest.runs.pop().ok_or("the server has no runs that you may see").or_exit(Exit::Unreachable)?
     };
-    let (run, skip) = (client.run_id(found.run.as_str())?, if args.from_now { found.seq } else { 0 });
-    let (page, activity) = (format!("{}/runs/{run}", client.url), watch::Sender::default());
+    let run = client.run_id(found.run.as_str())?;
+    let skip = if args.from_now { found.seq } else { 0 };
+    let page = format!("{}/runs/{run}", client.url);
+    let activity = watch::Sender::default();
     let mut reporter = report::for_stdout(
         common.output == OutputFormat::Json,
         env::supports_cursor(),

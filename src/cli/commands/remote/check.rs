@@ -122,7 +122,8 @@ fn results(job: &Job, mut states: HashMap<String, RunState>, board: Board) -> (V
     let is_ours = |row: &BoardRow| matches!(&job.work, JobWork::Check { inventory, .. } if *inventory == row.inventory);
     let known: HashMap<String, Last> =
         board.rows.into_iter().filter(is_ours).filter_map(|row| Some((row.runbook, row.last?))).collect();
-    let (mut checked, mut rows) = (Vec::new(), Vec::new());
+    let mut checked = Vec::new();
+    let mut rows = Vec::new();
     for name in job.work.runbooks() {
         let state = states.remove(name);
         let row = row(name, state.as_ref(), known.get(name), job);
@@ -132,7 +133,8 @@ fn results(job: &Job, mut states: HashMap<String, RunState>, board: Board) -> (V
             None => Exit::Unreachable,
         };
         if row.state != Readiness::LeftOut {
-            let (runbook, state) = (PathBuf::from(name), state.ok_or(NotCheckedReason::NotBegun));
+            let runbook = PathBuf::from(name);
+            let state = state.ok_or(NotCheckedReason::NotBegun);
             checked.push(CheckedRunbook {
                 runbook,
                 name: name.clone(),

@@ -67,7 +67,8 @@ impl From<ApiFailure> for Exit {
 
 impl ApiClient {
     pub fn new(url: &str) -> Result<Self, Exit> {
-        let (url, token) = (address(url).or_exit(Exit::Usage)?, token().or_exit(Exit::Usage)?);
+        let url = address(url).or_exit(Exit::Usage)?;
+        let token = token().or_exit(Exit::Usage)?;
         Ok(Self { url, token, ca: controller::var("REFLOAT_SERVER_CA").map(PathBuf::from) })
     }
 
@@ -87,12 +88,14 @@ impl ApiClient {
 
     /// Like [`Self::get`], but retries temporary failures.
     pub async fn poll<T: DeserializeOwned>(&self, path: &str) -> Result<T, ApiFailure> {
-        let (clock, mut lost) = (SystemClock::default(), false);
+        let clock = SystemClock::default();
+        let mut lost = false;
         loop {
             match self.send("GET", path, None).await {
                 Err(failure) if failure.is_temporary() && clock.elapsed() < PATIENCE => {
                     if !std::mem::replace(&mut lost, true) {
-                        let (why, minutes) = (escape(&failure.message), PATIENCE.as_secs() / 60);
+                        let why = escape(&failure.message);
+                        let minutes = PATIENCE.as_secs() / 60;
                         live_output::announce(&format!("warning: {why}; retrying for {minutes} min"));
                     }
                     tokio::time::sleep(Duration::from_secs(1)).await;

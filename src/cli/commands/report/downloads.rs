@@ -18,7 +18,8 @@ pub async fn save(journal: &Journal, run: &RunId, folder: &Path, common: &Common
     let events = journal.events(run).await?;
     let blobs = events.iter().filter_map(|event| event.kind.blob());
     let downloads: IndexMap<_, _> = blobs.filter_map(|blob| Some((blob.file.strip_prefix(ARTIFACT)?, blob))).collect();
-    let (mut saved, mut exit) = (Vec::new(), Exit::Ok);
+    let mut saved = Vec::new();
+    let mut exit = Exit::Ok;
     for (name, blob) in downloads {
         let Some(bytes) = journal.blob(run, blob).await? else {
             let why = if journal.is_left_out(run, blob).await? {

@@ -13,7 +13,9 @@ use refloat_report::{escape, shown_lines, shown_view};
 use refloat_view::ShownView;
 
 pub async fn print(journal: &Journal, run: &RunId, common: &CommonArgs) -> Result<Exit, VerbStop> {
-    let (events, mut all, mut exit) = (journal.events(run).await?, Vec::new(), Exit::Ok);
+    let events = journal.events(run).await?;
+    let mut all = Vec::new();
+    let mut exit = Exit::Ok;
     for (step, shown, text) in events.iter().filter_map(|event| event.kind.shown()) {
         let mut view = shown_view(step, shown, text);
         if let Some(whole) = &shown.whole {

@@ -21,9 +21,11 @@ pub fn run(filtered: bool, common: &CommonArgs) -> Result<Exit, Exit> {
         return Err(Exit::Usage);
     }
     runtime::with_journal(common, async |location| {
-        let (from, to) = (Journal::read(&location.folder)?, Journal::read_at(location)?);
+        let from = Journal::read(&location.folder)?;
+        let to = Journal::read_at(location)?;
         errln!("Copying {} to {location}", location.folder.display());
-        let (clock, mut due) = (SystemClock::default(), PROGRESS);
+        let clock = SystemClock::default();
+        let mut due = PROGRESS;
         let progress = |done: usize, all: usize| {
             if done == all || clock.elapsed() >= due {
                 errln!("  {done} of {all} runs");

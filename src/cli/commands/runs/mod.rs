@@ -186,7 +186,8 @@ async fn export_or_import(args: &RunsArgs, location: &JournalLocation) -> Result
         let run = journal.find(run).await?;
         let mut options = std::fs::OpenOptions::new();
         let mut made = options.write(true).create_new(true).mode(0o600).open(file).map_err(MoveError::file(file))?;
-        let (ours, goes_on) = (journal.is_ours(&run).is_ok(), journal.summary(&run).await?.can_continue());
+        let ours = journal.is_ours(&run).is_ok();
+        let goes_on = journal.summary(&run).await?.can_continue();
         let exported = export(&journal, &run, goes_on, args.with_downloads, file, &mut made, location).await;
         if exported.is_err() {
             // an incomplete file is useless

@@ -32,7 +32,8 @@ pub fn run(chosen: &RunFilterArgs, dry: bool, common: &CommonArgs) -> Result<Exi
     let (pruning, acts) = runtime::with_journal(common, async |location| {
         // a mistyped folder gets no new journal
         let mut journal = Journal::read_at(location)?;
-        let (clock, filter) = (SystemClock::default(), chosen.resolve(&journal).await?);
+        let clock = SystemClock::default();
+        let filter = chosen.resolve(&journal).await?;
         let filters = setting.map_or_else(|| vec![filter.clone()], |setting| setting.filters(&filter, clock.now()));
         let mut pruning = upkeep::plan(&journal, &filters).await?;
         let acts = if chosen.is_set() { None } else { setting };
@@ -41,7 +42,8 @@ pub fn run(chosen: &RunFilterArgs, dry: bool, common: &CommonArgs) -> Result<Exi
             if location.store.is_none() {
                 journal = Journal::write_at(location)?;
             }
-            let (all, mut progress) = (pruning.delete.len(), progress());
+            let all = pruning.delete.len();
+            let mut progress = progress();
             pruning.delete = journal.prune(&pruning.delete, |done| progress(done, all)).await?;
             retention::delete_acts(&journal, &acts).await?;
         }
@@ -65,7 +67,8 @@ pub fn run(chosen: &RunFilterArgs, dry: bool, common: &CommonArgs) -> Result<Exi
 
 /// Prints how many of how many are done, now and then.
 pub(super) fn progress() -> impl FnMut(usize, usize) {
-    let (clock, mut due) = (SystemClock::default(), PROGRESS);
+    let clock = SystemClock::default();
+    let mut due = PROGRESS;
     move |done, all| {
         if clock.elapsed() >= due {
             errln!("  {done} of {all}");
@@ -102,7 +105,8 @@ fn print_text(pruning: &PrunePlan, acts: usize, dry: bool) {
     }
     let mut lines: Vec<String> = pruning.delete.iter().filter(|old| old.kind == "run").map(named).collect();
     for ((kind, runbook), all) in groups {
-        let (first, last) = (day(all[all.len() - 1]), day(all[0]));
+        let first = day(all[all.len() - 1]);
+        let last = day(all[0]);
         lines.push(format!("  {} of {}, {first} to {last}", count(all.len(), kind), escape(runbook)));
     }
     lines.extend((acts > 0).then(|| format!("  {} of the server", count(acts, "act"))));

@@ -111,7 +111,8 @@ pub async fn project(
         let paths: Vec<String> = paths.map(|path| locate(path, link)).collect();
         Digest::of_parts(paths.iter().map(String::as_str)).short()
     };
-    let (real, linked) = (digest(&ReleaseLink::default()), digest(link));
+    let real = digest(&ReleaseLink::default());
+    let linked = digest(link);
     if real == linked {
         return Ok(real);
     }

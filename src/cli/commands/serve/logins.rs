@@ -85,7 +85,8 @@ pub fn run(
 pub async fn announce(site: &Site, journal: &Journal) -> Result<(), Exit> {
     let open = if site.accepts_links() {
         sessions::accept_links(journal, &site.url()).await.or_exit(Exit::Unreachable)?;
-        let (link, name) = (link(journal).await?, controller::operator());
+        let link = link(journal).await?;
+        let name = controller::operator();
         format!("{link}\nThis link logs in as {name}, once, within an hour. For another, run `refloat serve link`.")
     } else {
         site.url()

@@ -134,7 +134,8 @@ async fn serve(
     task::spawn(folder::follow(Arc::clone(&app.folder), args.inventory.clone(), live.subscribe()));
     task::spawn(live.follow(Arc::clone(&listener.site.logins)));
 
-    let (url, since) = (listener.site.url(), SystemClock::default().now());
+    let url = listener.site.url();
+    let since = SystemClock::default().now();
     let watcher = ClusterWatcher::new(Arc::clone(&app), url.clone()).await.or_exit(Exit::Unreachable)?;
     task::spawn(app.stopping.clone().run_until_cancelled_owned(watcher.run()));
     // an alert or a schedule would miss the built-in runbooks
@@ -164,7 +165,8 @@ async fn serve(
 fn on_signal() -> std::io::Result<CancellationToken> {
     let stopping = CancellationToken::new();
     for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
-        let (mut signal, stopping) = (signal(kind)?, stopping.clone());
+        let mut signal = signal(kind)?;
+        let stopping = stopping.clone();
         task::spawn(async move { signal.recv().await.inspect(|()| stopping.cancel()) });
     }
     Ok(stopping)
@@ -173,7 +175,8 @@ fn on_signal() -> std::io::Result<CancellationToken> {
 /// As `systemctl reload` expects. At a terminal, SIGHUP means that its window was closed, and still ends the server.
 fn reload_on_hangup(settings: &Arc<LiveSettings>) -> std::io::Result<()> {
     if !std::io::stderr().is_terminal() {
-        let (mut hangup, settings) = (signal(SignalKind::hangup())?, Arc::clone(settings));
+        let mut hangup = signal(SignalKind::hangup())?;
+        let settings = Arc::clone(settings);
         task::spawn(async move {
             while hangup.recv().await.is_some() {
                 settings.reload();
@@ -210,7 +213,8 @@ pub(super) fn load(file: &Path, common: &CommonArgs) -> Result<ServeSettings, Ex
 
 /// Leaves out the errors about the areas that are `forgiven`.
 fn load_but(file: &Path, common: &CommonArgs, forgiven: impl Fn(&str) -> bool) -> Result<ServeSettings, Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let settings = ServeSettings::read(file, &mut sources, &diags);
     let mut found = diags.into_sorted();
     found.retain(|one| !settings.as_ref().and_then(|settings| settings.area_at(one)).is_some_and(&forgiven));

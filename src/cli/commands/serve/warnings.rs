@@ -21,7 +21,9 @@ pub struct ServerWarnings {
 impl ServerWarnings {
     /// `given` stands in for the default inventory. Invalid settings have no warnings.
     pub fn of(file: &Path, given: &[PathBuf], sources: &mut Sources) -> Self {
-        let (mut all, mut systems, diags) = (Self::default(), Vec::new(), Diagnostics::new());
+        let mut all = Self::default();
+        let mut systems = Vec::new();
+        let diags = Diagnostics::new();
         let Some(settings) = ServeSettings::read(file, &mut Sources::default(), &diags) else {
             return all;
         };

@@ -58,7 +58,8 @@ pub fn run(args: &TestArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     }
     let selected = choose(args, common)?;
     let clock = SystemClock::default();
-    let (mut failed, all) = (0, selected.len());
+    let mut failed = 0;
+    let all = selected.len();
     let mut documents = Vec::new();
     let mut of = String::new();
     let mut wrong = Vec::new();
@@ -115,7 +116,8 @@ fn replay(run: &str, args: &TestArgs, common: &CommonArgs) -> Result<Exit, Exit>
         print::error("--from needs one runbook: refloat test RUNBOOK --from RUN");
         return Err(Exit::Usage);
     };
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
     let loaded = load_test_text((format!("run {} as a test", made.run), &made.text), &runbook, &mut sources, &diags);
     let ready = loaded.and_then(|loaded| loaded.prepare(loaded.test.cases.first()?, &mut sources, &diags));
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
@@ -152,8 +154,10 @@ fn replay(run: &str, args: &TestArgs, common: &CommonArgs) -> Result<Exit, Exit>
 
 /// Reads and checks every test, and selects the cases.
 fn choose(args: &TestArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let (mut selected, mut known) = (Vec::new(), Vec::new());
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
+    let mut selected = Vec::new();
+    let mut known = Vec::new();
     for path in project::files_of(FileKind::Test, &args.files, &diags) {
         let Some(loaded) = load_test(&path, &mut sources, &diags) else { continue };
         for case in &loaded.test.cases {
@@ -162,7 +166,8 @@ fn choose(args: &TestArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> {
                 continue;
             }
             let Some(ready) = loaded.prepare(case, &mut sources, &diags) else { continue };
-            let (runbook, name) = (loaded.test.runbook.value.clone(), case.name.value.clone());
+            let runbook = loaded.test.runbook.value.clone();
+            let name = case.name.value.clone();
             let written = (loaded.path.clone(), case.expect.clone());
             selected.push(Selected { runbook, name, ready, written });
         }
@@ -186,7 +191,8 @@ fn choose(args: &TestArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> {
 
 /// Shows a run without the summary, which refers to a report that does not exist.
 fn show(log: &RunLog, clock: Arc<dyn Clock>) -> JoinHandle<()> {
-    let (events, (questions, _)) = (log.subscribe(1), watch::channel(0));
+    let events = log.subscribe(1);
+    let (questions, _) = watch::channel(0);
     task::spawn(async move {
         let mut reporter = report::PlainReporter::new(std::io::stdout(), report::Verbosity::Events);
         live_output::follow(events, None, &*clock, &mut reporter, &questions, true).await;

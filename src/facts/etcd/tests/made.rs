@@ -74,7 +74,8 @@ fn lists_committed_removals() {
     let mut writer = WalWriter::new();
     writer.put(1, 9).change(0, 10, &at("b", false)).change(1, 10, "");
     assert!(writer.look().removed.is_empty());
-    let (term, index) = (writer.term, writer.index);
+    let term = writer.term;
+    let index = writer.index;
     let removed = writer.commit(index).look().removed["a"];
     assert_eq!((removed.term, removed.index), (term, index));
 }
@@ -223,7 +224,8 @@ fn applied_segments_are_not_read_whole() {
 
 /// A last segment with 50 MB of entries in two terms, and a snapshot in the first. The last ten are not applied.
 fn long(size: usize) -> WalWriter {
-    let (mut writer, count) = (WalWriter::new(), 12_500_000 / size);
+    let mut writer = WalWriter::new();
+    let count = 12_500_000 / size;
     writer.put(1, 9).commit(2).put(count, size);
     let snapshot = writer.index;
     writer.put(1, 9).commit(snapshot).snapshot_file(snapshot, "one").snapshot(snapshot).put(count, size).term = 4;
@@ -236,7 +238,8 @@ fn long(size: usize) -> WalWriter {
 fn a_skimmed_segment_tells_the_same() {
     for (size, most) in [(16_000, 4 << 20), (900_000, 24 << 20)] {
         let mut writer = long(size);
-        let (skimmed, bytes) = (writer.look(), writer.disk.bytes.load(Relaxed));
+        let skimmed = writer.look();
+        let bytes = writer.disk.bytes.load(Relaxed);
         assert!(skimmed.skimmed && bytes < most, "{bytes}");
         assert_eq!((last(&skimmed), members(&skimmed).len(), skimmed.terms.len()), ((4, writer.index), 2, 3));
         // without members, the database stands in for nothing

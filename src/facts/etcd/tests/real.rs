@@ -19,10 +19,12 @@ fn agrees_with_etcdctl() {
             let said = |name| serde_json::from_slice::<Value>(&disk.files[&format!("{folder}/{name}.json")]).unwrap();
             let hex = |id: &Value| Some(format!("{:x}", id.as_u64().unwrap()));
             let member = |entry: &Value| {
-                let (name, learner) = (entry["name"].as_str().unwrap_or(""), entry["isLearner"] == true);
+                let name = entry["name"].as_str().unwrap_or("");
+                let learner = entry["isLearner"] == true;
                 json!({ "id": hex(&entry["ID"]), "name": name, "urls": entry["peerURLs"], "learner": learner })
             };
-            let (log, status) = (finish(read(&disk, folder, None)), &said("status")[0]["Status"]);
+            let log = finish(read(&disk, folder, None));
+            let status = &said("status")[0]["Status"];
             assert_eq!((log.state, log.db, log.started), (LogState::Read, Some(true), Some(true)), "{log:?}");
             assert_eq!((log.term, log.index), (status["raftTerm"].as_u64(), status["raftIndex"].as_u64()));
             assert_eq!(log.cluster, hex(&status["header"]["cluster_id"]));
@@ -67,7 +69,8 @@ fn unreadable_is_not_empty() {
 #[test]
 fn finds_the_wal_elsewhere() {
     let mut disk = real();
-    let (whole, segment) = (look(&disk), disk.files.remove(FIRST).unwrap());
+    let whole = look(&disk);
+    let segment = disk.files.remove(FIRST).unwrap();
     disk.files.insert(FIRST.replace("/one/member", "/srv"), segment);
     assert_eq!(finish(read(&disk, "/one/", Some("/srv/wal"))), whole);
     let log = look(&disk);
@@ -99,7 +102,8 @@ fn a_bad_wal_leaves_the_database() {
 
 #[test]
 fn a_bad_database_leaves_the_index() {
-    let (db, index) = (real().files[DB].clone(), look(&real()).index);
+    let db = real().files[DB].clone();
+    let index = look(&real()).index;
     let cases = [
         (Vec::new(), "its database is missing"),
         (db[..8192].to_vec(), "its database cannot be read"),

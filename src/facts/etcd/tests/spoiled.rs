@@ -27,7 +27,8 @@ proptest! {
     #[test]
     fn a_flipped_byte_hides_no_entry(sizes in vec(0..700_usize, 1..9), place: Index, bits in 1..=255_u8) {
         let (mut writer, ends) = written(&sizes);
-        let (last, size) = (writer.index, writer.tail().len());
+        let last = writer.index;
+        let size = writer.tail().len();
         let at = place.index(size);
         writer.tail().resize(size + 2048, 0);
         writer.tail()[at] ^= bits;

@@ -119,7 +119,8 @@ impl WalWriter {
     pub fn cut(&mut self) -> &mut Self {
         self.path = format!("/one/member/wal/{:016x}-{:016x}.wal", self.segments, self.index + 1);
         self.segments += 1;
-        let (id, commit) = (self.id, self.commit);
+        let id = self.id;
+        let commit = self.commit;
         self.record(CHAIN, &[]).record(METADATA, &sparse(&[id, 0xc1], &[])).commit(commit)
     }
 

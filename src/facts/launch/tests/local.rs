@@ -13,7 +13,8 @@ use crate::testing::{Local, finish};
 #[test]
 fn a_real_process_is_read_until_it_ends() {
     let folder = tempfile::tempdir().unwrap();
-    let (here, name) = (folder.path().canonicalize().unwrap(), format!("long-named-server{}x", std::process::id()));
+    let here = folder.path().canonicalize().unwrap();
+    let name = format!("long-named-server{}x", std::process::id());
     symlink("/bin/sh", here.join(&name)).unwrap();
     std::fs::write(here.join("serve"), "echo; read -r _").unwrap();
     let mut command = refloat_base::process::blocking(here.join(&name));

@@ -55,13 +55,15 @@ impl Recorded {
     }
 
     fn process(self, pid: u32, words: &str, more: &[(&str, &str)]) -> Self {
-        let (question, cmdline) = (format!("process {pid}"), words.replace(' ', "\0"));
+        let question = format!("process {pid}");
+        let cmdline = words.replace(' ', "\0");
         let parts = [("user", "9 db\n"), ("environ", "A=b\0"), ("cwd", "/srv\n"), ("cmdline", &cmdline)];
         self.with(&question, &PLACE).with(&question, &parts).with(&question, more)
     }
 
     fn runit(self, name: &str, run: &str) -> Self {
-        let (folder, logger) = (format!("/etc/service/{name}"), format!("exec svlogd -tt /var/log/{name}\n"));
+        let folder = format!("/etc/service/{name}");
+        let logger = format!("exec svlogd -tt /var/log/{name}\n");
         self.with(&format!("service {name}"), &[("folder", &folder), ("run", run), ("logger", &logger)])
             .with("mentions vault", &[("lines", &format!("{folder}/run:vault\n"))])
     }

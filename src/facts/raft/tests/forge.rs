@@ -55,7 +55,9 @@ fn words(words: &[usize], width: usize) -> Vec<u8> {
 
 /// Appends a page, and returns its ID. The values of a branch are IDs.
 fn page(file: &mut Vec<u8>, size: usize, kind: usize, flags: usize, pairs: &[(Vec<u8>, Vec<u8>)]) -> Vec<u8> {
-    let (id, mut elements, mut data) = (words(&[file.len() / size], 8), Vec::new(), Vec::new());
+    let id = words(&[file.len() / size], 8);
+    let mut elements = Vec::new();
+    let mut data = Vec::new();
     for (place, (key, value)) in pairs.iter().enumerate() {
         let at = 16 * (pairs.len() - place) + data.len();
         elements.extend(match kind {
@@ -81,7 +83,8 @@ pub fn bolt(size: usize, bucket: &str, pairs: &BoltPairs) -> Vec<u8> {
     let root = page(&mut file, size, 2, 1, &[(bucket.into(), [top, vec![0; 8]].concat())]);
     let freelist = page(&mut file, size, 0x10, 0, &[]);
     for transaction in [0, 1] {
-        let (head, tail) = (words(&[0xed0c_daed, 2, size, 0], 4), words(&[file.len() / size, transaction], 8));
+        let head = words(&[0xed0c_daed, 2, size, 0], 4);
+        let tail = words(&[file.len() / size, transaction], 8);
         let meta = [head, root.clone(), vec![0; 8], freelist.clone(), tail].concat();
         set_meta(&mut file[transaction * size..], 0, &meta);
     }
@@ -108,7 +111,8 @@ pub fn segment(range: RangeInclusive<u8>, term: u8) -> Vec<u8> {
 /// A segment of entries with their term, type and data, with so many in a batch. Its ID is its first index.
 pub fn segment_of(base: u64, entries: impl Iterator<Item = (u64, u64, Vec<u8>)>, batch: u64, size: usize) -> Vec<u8> {
     let id = usize::try_from(base).unwrap();
-    let (mut file, mut start) = (words(&[0x58eb_6b0d, id, id, 1], 8), 0);
+    let mut file = words(&[0x58eb_6b0d, id, id, 1], 8);
+    let mut start = 0;
     for (index, (term, kind, data)) in (base..).zip(entries) {
         let mut entry = Vec::new();
         for number in [index, term, kind, data.len() as u64] {
@@ -128,7 +132,8 @@ pub fn segment_of(base: u64, entries: impl Iterator<Item = (u64, u64, Vec<u8>)>,
 
 /// A folder `wal` of segments, each with its first index and, if it is sealed, its last.
 pub fn wal(codec: u8, segments: Vec<(u64, Option<u64>, Vec<u8>)>) -> Memory {
-    let (mut disk, mut list) = (Memory::default(), Vec::new());
+    let mut disk = Memory::default();
+    let mut list = Vec::new();
     for (base, max, bytes) in segments {
         list.push(serde_json::json!({
             "ID": base, "BaseIndex": base, "MinIndex": base, "MaxIndex": max.unwrap_or(0), "Codec": codec,

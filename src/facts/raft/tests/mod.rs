@@ -92,7 +92,8 @@ fn spoil(bytes: &mut [u8]) {
 fn agrees_with_real_servers() {
     for name in REAL {
         let disk = real(name);
-        let (log, report) = (log(&disk), String::from_utf8_lossy(&disk.files["/report"]));
+        let log = log(&disk);
+        let report = String::from_utf8_lossy(&disk.files["/report"]);
         let said = |key: &str| report.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(" = "));
         let number = |key| said(key).map(|text| text.parse().unwrap());
         assert_eq!(
@@ -122,7 +123,8 @@ fn whole_logs_need_no_state_file() {
 #[test]
 fn damaged_log_has_a_floor() {
     for name in ["consul-snapshot", "nomad-snapshot", "vault"] {
-        let (sound, damaged) = (log(&real(name)), log(&edit(real(name), DB, |bytes| spoil(bytes))));
+        let sound = log(&real(name));
+        let damaged = log(&edit(real(name), DB, |bytes| spoil(bytes)));
         assert_eq!((damaged.state, damaged.floor.map(|floor| floor.index)), (Damaged, sound.applied), "{name}");
     }
     assert_eq!(log(&real("consul")).floor, None);
@@ -159,7 +161,8 @@ fn checksums_show_a_changed_command() {
         assert_eq!((sums.term, sums.index), (2, 1));
         sums.crc
     };
-    let (sound, spoilt) = (sums("one", b"Key"), sums("other", b"Kuy"));
+    let sound = sums("one", b"Key");
+    let spoilt = sums("other", b"Kuy");
     assert_eq!(sound.iter().zip(&spoilt).map(|(one, other)| one == other).collect::<Vec<_>>(), [true, false, true]);
     for name in ["consul", "nomad", "vault", "vault-wal"] {
         let log = log(&real(name));
@@ -245,7 +248,8 @@ fn broken_snapshot_needs_an_older_one() {
     assert_eq!(brief(&both(5..=9)), (Read, Some(9)));
     assert_eq!(brief(&both(6..=9)), (Damaged, Some(9)));
     assert_eq!(brief(&both(5..=7)), (Damaged, Some(8)));
-    let (sound, real) = (log(&real("consul-snapshot")), || real("consul-snapshot"));
+    let sound = log(&real("consul-snapshot"));
+    let real = || real("consul-snapshot");
     for disk in [without(real(), "state.bin"), edit(real(), "state.bin", |file| file[9] ^= 1)] {
         let log = log(&disk);
         assert_eq!((log.state, log.index, &log.servers), (Damaged, sound.index, &sound.servers));

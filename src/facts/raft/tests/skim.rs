@@ -38,7 +38,8 @@ fn saved(disk: &Memory) -> tempfile::TempDir {
 
 /// The log in real files, and the bytes that were sent for it.
 fn on_host(disk: &Memory, prefix: &str) -> (RaftLog, usize) {
-    let (root, host) = (saved(disk), Counting(prefix, AtomicUsize::new(0)));
+    let root = saved(disk);
+    let host = Counting(prefix, AtomicUsize::new(0));
     let folder = format!("{}/data/raft", root.path().display());
     (finish(read(&HostFiles(&host), &folder, None, LogExtent::Whole)), host.1.into_inner())
 }
@@ -60,7 +61,8 @@ fn without_checksums(log: RaftLog) -> RaftLog {
 #[test]
 fn skimmed_log_tells_the_same() {
     for disk in [db(&long(170)), snapshot(db(&long(170)[100..].to_vec()), "1", 100, "")] {
-        let ((skimmed, bytes), whole) = (on_host(&disk, ""), log(&disk));
+        let (skimmed, bytes) = on_host(&disk, "");
+        let whole = log(&disk);
         assert!(skimmed.skimmed && !whole.skimmed && bytes < 5 << 20, "{bytes}");
         assert_eq!((skimmed.state, skimmed.since), (Read, Some(266)));
         let last = |log: &RaftLog| log.checksums.last().map(|term| (term.term, term.index + term.crc.len() as u64));
@@ -72,7 +74,8 @@ fn skimmed_log_tells_the_same() {
 #[test]
 fn many_terms_leave_no_gap() {
     let disk = db(&long(15));
-    let ((skimmed, bytes), whole) = (on_host(&disk, ""), log(&disk));
+    let (skimmed, bytes) = on_host(&disk, "");
+    let whole = log(&disk);
     assert!(skimmed.terms.len() > 16 && whole.terms.ends_with(&skimmed.terms) && bytes < 12 << 20, "{bytes}");
     assert_eq!(skimmed.servers, whole.servers);
 }
@@ -117,7 +120,8 @@ fn long_wal(term_length: u64) -> Memory {
 #[test]
 fn skimmed_wal_tells_the_same() {
     for disk in [long_wal(700), snapshot(long_wal(950), "1", 100, "")] {
-        let ((skimmed, bytes), whole) = (on_host(&disk, NO_OFFSETS), log(&disk));
+        let (skimmed, bytes) = on_host(&disk, NO_OFFSETS);
+        let whole = log(&disk);
         assert!(skimmed.skimmed && bytes < 10 << 20, "{bytes}");
         assert_eq!((skimmed.state, skimmed.index, skimmed.since), (Read, Some(2900), Some(266)));
         assert_eq!(skimmed.terms[1..], whole.terms[whole.terms.len() + 1 - skimmed.terms.len()..]);
@@ -142,7 +146,8 @@ fn damage_in_the_tail_of_a_wal_is_found() {
 #[test]
 fn search_finds_the_configuration_in_a_real_wal() {
     let disk = real("vault-wal");
-    let (root, name) = (saved(&disk), disk.files.keys().find(|path| path.contains("01-")).unwrap());
+    let root = saved(&disk);
+    let name = disk.files.keys().find(|path| path.contains("01-")).unwrap();
     let found = finish(HostFiles(&Local).search(&format!("{}{name}", root.path().display()), long_segment::SEARCH));
     let first = &found.unwrap()[0];
     let (start, _, entry) = long_segment::frame_before(first.offset, &first.bytes).unwrap();

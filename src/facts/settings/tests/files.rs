@@ -71,8 +71,8 @@ fn links_stay_below_the_root() {
 
 #[test]
 fn a_stopped_container_has_no_paths() {
-    let (folder, query) =
-        (Folder::with(&[("a", "a = 1")]), SettingsQuery { paths: keys("p: -p"), ..query("a: a, b: -b") });
+    let folder = Folder::with(&[("a", "a = 1")]);
+    let query = SettingsQuery { paths: keys("p: -p"), ..query("a: a, b: -b") };
     let launch = folder.launch("-config a -p /data -b 2");
     let settings = read_all(vec![Launch { container: Some("docker".into()), running: Some(false), ..launch }], &query);
     assert!(folder.error(&settings).contains("container"));

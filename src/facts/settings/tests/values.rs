@@ -24,7 +24,8 @@ fn the_strongest_source_counts() {
 
 #[test]
 fn switches_take_known_words_only() {
-    let (folder, query) = (Folder::with(&[]), SettingsQuery { switches: keys("s: $S"), ..SettingsQuery::default() });
+    let folder = Folder::with(&[]);
+    let query = SettingsQuery { switches: keys("s: $S"), ..SettingsQuery::default() };
     for (all, expected) in [("TRUE t 1 Yes on", true), ("False F 0 no OFF", false)] {
         for word in words(all) {
             assert_eq!(sound(folder.read(&format!("$S={word}"), &query))["s"], expected);
@@ -35,8 +36,8 @@ fn switches_take_known_words_only() {
 
 #[test]
 fn paths_become_absolute() {
-    let (folder, query) =
-        (Folder::with(&[]), SettingsQuery { paths: keys("a: -a, b: -b, c: -c"), ..SettingsQuery::default() });
+    let folder = Folder::with(&[]);
+    let query = SettingsQuery { paths: keys("a: -a, b: -b, c: -c"), ..SettingsQuery::default() };
     let expected = json!({ "a": folder.at("x/y"), "b": "/x/../y", "c": "/" });
     assert_eq!(sound(folder.read("-a ./x//y/ -b //x/./../y/. -c /", &query)), expected);
     assert_eq!(sound(read_all(vec![Launch { folder: None, ..folder.launch("-a x") }], &query))["a"], "/x");
@@ -60,7 +61,8 @@ fn blocks_are_alike_in_hcl_and_json() {
         backend "file" {} storage "raft" { join { cert = "/1" } join { cert = "/2" } join {} }"#;
     let rest =
         r#""backend": { "file": {} }, "storage": [{ "raft": { "join": [{ "cert": "/1" }, { "cert": "/2" }] } }]"#;
-    let (one, two) = (r#"{ "address": "a", "off": "true" }"#, r#"{ "cert": "c" }"#);
+    let one = r#"{ "address": "a", "off": "true" }"#;
+    let two = r#"{ "cert": "c" }"#;
     let listeners =
         BlocksQuery { at: words("listener.tcp"), keys: words("address"), switches: words("off"), paths: words("cert") };
     let stores = BlocksQuery { at: words("storage.* backend.*"), paths: words("join.cert"), ..BlocksQuery::default() };
@@ -94,8 +96,8 @@ fn a_named_file_can_replace_flags() {
 
 #[test]
 fn unresolved_is_not_unset() {
-    let (folder, query) =
-        (Folder::with(&[("a.hcl", "a = 1")]), SettingsQuery { lists: keys("l: -l"), ..query("a: -a a, b: -b") });
+    let folder = Folder::with(&[("a.hcl", "a = 1")]);
+    let query = SettingsQuery { lists: keys("l: -l"), ..query("a: -a a, b: -b") };
     let read = |line: &str| folder.read(&format!("-b 2 {}", line.replace('?', &UNRESOLVED.to_string())), &query);
     for (line, subject) in [
         ("-config a.hcl -a x?", "the setting `a`"),
@@ -113,8 +115,8 @@ fn unresolved_is_not_unset() {
 
 #[test]
 fn the_preferred_server_counts() {
-    let (folder, query) =
-        (Folder::with(&[]), SettingsQuery { switches: keys("s: -s"), prefer: Some("s".into()), ..query("") });
+    let folder = Folder::with(&[]);
+    let query = SettingsQuery { switches: keys("s: -s"), prefer: Some("s".into()), ..query("") };
     let read = |lines: [&str; 3]| {
         let launch = |(line, name): (&str, &str)| Launch { service: Some(name.into()), ..folder.launch(line) };
         let settings = read_all(lines.into_iter().zip(["a", "b", "c"]).map(launch).collect(), &query);

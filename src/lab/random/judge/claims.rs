@@ -13,7 +13,9 @@ use super::runs::NEAR;
 use super::{Finding, OutageVerdict};
 
 pub(super) fn findings(random: &RandomSettings, history: &History<'_>) -> Vec<Finding> {
-    let (mut findings, mut diagnosis, mut is_fenced) = (Vec::new(), None, false);
+    let mut findings = Vec::new();
+    let mut diagnosis = None;
+    let mut is_fenced = false;
     let entries = &history.record.entries;
     for (at, entry) in entries.iter().enumerate() {
         let seen = history.look_before(entry.span.ended);
@@ -87,7 +89,8 @@ fn is_deposed(random: &RandomSettings, history: &History<'_>, at: usize, behind:
 
 /// Compares the state with what the clients got during the diagnosis, and right after it.
 fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<'_>) -> Option<Finding> {
-    let (hosts, accepted) = (&history.record.hosts, &after.look.accepted);
+    let hosts = &history.record.hosts;
+    let accepted = &after.look.accepted;
     let before = Span { began: span.began.saturating_sub(NEAR), ended: span.began };
     let why = if diagnosis.is_healthy() {
         let fails = |host: &&String| {

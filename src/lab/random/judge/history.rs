@@ -114,8 +114,8 @@ impl<'a> History<'a> {
         let writes = record.attempts.iter().filter(|attempt| attempt.acknowledged && attempt.request == Request::Write);
         let writes = writes.filter(|write| !is_deleted(write.value)).map(|write| (write.value, write)).collect();
         let (runs, hits, repairs, looks, listings) = Default::default();
-        let (mut history, mut in_force) =
-            (Self { record, writes, runs, hits, repairs, looks, listings }, InForce::default());
+        let mut history = Self { record, writes, runs, hits, repairs, looks, listings };
+        let mut in_force = InForce::default();
         let mut last = None;
         for entry in &record.entries {
             let span = entry.span;

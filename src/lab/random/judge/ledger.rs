@@ -77,7 +77,8 @@ impl<'a> Ledger<'a> {
     }
 
     fn fate(&self, write: &Attempt) -> Fate {
-        let (history, key) = (self.history, write.value);
+        let history = self.history;
+        let key = write.value;
         let served = || history.looks.iter().filter(|seen| seen.look.serves(key));
         let last = served().next_back().map_or(write.span.ended, |seen| seen.span.began);
         let safe = served().rfind(|seen| seen.look.apart().is_none()).map_or(write.span.ended, |seen| seen.span.began);
@@ -145,7 +146,8 @@ impl<'a> Ledger<'a> {
     /// The fate of a write that a confirmed restore has taken from a working service, between the last look with it and the
     /// first without. It must be in a copy, unless it came during the command that replaced the data.
     fn fate_in_restore(&self, write: &Attempt, lost: Span) -> Option<Fate> {
-        let (history, key) = (self.history, write.value);
+        let history = self.history;
+        let key = write.value;
         let is_restore = |run: &&Run<'_>| matches!(run.work, Work::Restore(_)) && !run.told.is_empty();
         let mut restores = history.runs.iter().filter(is_restore).filter(|run| run.span.began < lost.ended);
         restores.find_map(|run| {
@@ -311,7 +313,8 @@ impl<'a> Ledger<'a> {
         let (Some(split), Some((_, after)), Some((_, won))) = (split, self.around(run), self.keys()) else {
             return false;
         };
-        let (from, to) = (split.span.ended.max(write.span.ended), run.span.began + run.ended.only_read);
+        let from = split.span.ended.max(write.span.ended);
+        let to = run.span.began + run.ended.only_read;
         let has_changed_sides = |host: &str| {
             let is_stored = |key| after.holders(key).any(|copy| copy.host == host);
             let mut later = history.writes.values().filter(|write| write.span.began >= from && write.span.ended <= to);
@@ -370,7 +373,8 @@ impl<'a> Ledger<'a> {
 
     /// An update or a delete shares the fate of the next write through its host, if both are of one history.
     fn fate_of_change(&self, change: &Attempt, fates: &BTreeMap<u32, Fate>) -> Fate {
-        let (history, later) = (self.history, Span { began: change.span.ended, ended: Duration::MAX });
+        let history = self.history;
+        let later = Span { began: change.span.ended, ended: Duration::MAX };
         let is_near =
             |attempt: &Attempt| attempt.span.began < later.began + NEXT || self.is_undivided(attempt.span.ended);
         let is_next =

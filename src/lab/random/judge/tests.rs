@@ -123,7 +123,8 @@ impl Play {
     fn diagnoses(self, state: &str, causes: &[&str], recommended: Option<Recommendation>) -> Self {
         // a cause is its code, and then its hosts
         let cause = |text: String| Cause { code: text.split(' ').next().unwrap().to_owned(), message: text };
-        let (state, causes) = (state.to_owned(), names(causes).into_iter().map(cause).collect());
+        let state = state.to_owned();
+        let causes = names(causes).into_iter().map(cause).collect();
         let diagnosis =
             Diagnosis { state, causes, recommended: recommended.into_iter().collect(), ..Diagnosis::default() };
         self.add(Entry::Diagnosed(diagnosis, Ended::default()))
@@ -304,7 +305,8 @@ fn last_copy_counts_after_the_service_has_lost_it() {
 fn damaged_copy_counts_once_it_is_rebuilt() {
     for (is_rebuilt, verdict) in [(true, OutageVerdict::Harm), (false, OutageVerdict::AnnouncedLoss)] {
         let play = Play::new().hit(Kind::DamageData, &["b"]).sends("c", Request::Write, 4, true);
-        let (newest, b): (&[u32], &[u32]) = (&[1, 2, 3, 4], if is_rebuilt { &[1, 2, 3, 4] } else { ALL });
+        let newest: &[u32] = &[1, 2, 3, 4];
+        let b: &[u32] = if is_rebuilt { &[1, 2, 3, 4] } else { ALL };
         let play = play.hit(Kind::Destroy, &["c"]).down().disks([OLD, b, newest]).runs(Says::Warns).up(&["a"], OLD);
         assert_eq!(play.disks([OLD, &[], newest]).ends_with(OLD).verdict, verdict);
     }

@@ -97,7 +97,8 @@ impl Person<'_> {
 
     /// Goes on with the unfinished run in this way, and then in those that refloat prints, each once.
     fn follow_ways(&mut self, first: Way, work: &Work) -> Result<(), Break> {
-        let (mut tried, mut next) = (Vec::new(), Some(first));
+        let mut tried = Vec::new();
+        let mut next = Some(first);
         while let Some((way, run)) = next.zip(self.unfinished.clone()) {
             let ended = self.run(&way.args(&run), if way == Way::Undo { &Work::Undo } else { work }, Some(&run))?;
             self.unfinished.take_if(|_| ended.is(Exit::Ok));
@@ -117,7 +118,8 @@ impl Person<'_> {
     /// Lists the kept copies, and deletes them all.
     fn delete_copies(&mut self) -> Result<(), Break> {
         let mut args = self.about_servers("copies")?;
-        let (began, ended) = (self.stage.client.now(), self.start(&args, false)?.wait()?);
+        let began = self.stage.client.now();
+        let ended = self.start(&args, false)?.wait()?;
         let document = files::read(&self.stage.folder.join(&ended.output)).map_err(Halt::from)?;
         // it prints none if it finds no server
         let Copies { services } = serde_json::from_str(&document).unwrap_or_default();

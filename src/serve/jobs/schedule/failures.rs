@@ -23,7 +23,8 @@ struct Failure {
 /// Records or clears the failure of a finished job.
 pub(in crate::jobs) async fn record(records: &Records, job: &Job) -> Result<(), JournalError> {
     let (JobWork::Check { inventory, .. }, true) = (&job.work, job.by.starts_with(PREFIX)) else { return Ok(()) };
-    let (kind, key) = (records.kind(KIND), json!([job.by, inventory]).to_string());
+    let kind = records.kind(KIND);
+    let key = json!([job.by, inventory]).to_string();
     // the check itself reports invalid files
     if !job.runs.is_empty() || job.exit == Some(Exit::Text.code()) || job.code == Some(ReasonCode::Cancelled) {
         return records.journal.remove(&kind, &key).await;

@@ -88,7 +88,8 @@ impl Schedule {
 
     /// Queues the jobs that are due.
     pub(super) async fn tick(&self, records: &Records, folder: &ServedFolder) -> Result<(), HttpProblem> {
-        let (kind, now) = (records.kind("schedule"), now());
+        let kind = records.kind("schedule");
+        let now = now();
         let since = self.since.filter(|since| *since <= now).unwrap_or(Timestamp::MIN);
         loop {
             let stored = records.journal.get(&kind, &self.name).await?;

@@ -44,7 +44,8 @@ pub(super) fn change_reasons() -> Vec<ListedReason> {
 /// Refuses a change of servers that no service runs, or whose ID is unknown.
 pub(super) fn can_change(servers: &[NomadServer], hosts: &[String], refusals: &mut Refusals) {
     for server in servers.iter().filter(|server| server.is_in(hosts)) {
-        let (host, own) = (&server.name, &server.own);
+        let host = &server.name;
+        let own = &server.own;
         if own.launch.container.is_some() {
             refusals.of_host(host, Some(UnsupportedNomad::Container));
         } else {

@@ -61,7 +61,8 @@ impl Recovery for NomadRejoin {
     }
 
     fn plan(&self, case: &Case<'_, Nomad>, sizes: &DataSizes, refusals: &mut Refusals) -> NomadRejoinPlan {
-        let (servers, returning) = (case.servers, &self.returning);
+        let servers = case.servers;
+        let returning = &self.returning;
         let advice = quorum::advise(&cluster(servers));
         guards::check(case, &advice, refusals);
         refusals.append(&compare::refusals(servers.iter().map(|server| &server.reading), returning));

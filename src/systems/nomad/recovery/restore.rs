@@ -197,7 +197,8 @@ impl NomadRestore {
         joins: &JoinLists,
         refusals: &mut Refusals,
     ) -> NomadRestorePlan {
-        let (servers, are) = (case.servers, &advice.are);
+        let servers = case.servers;
+        let are = &advice.are;
         let own = in_region(servers, &advice);
         let emptied = own.without(&are.silent);
         refusals.append(&compare::refusals(servers.iter().map(|server| &server.reading), &own));

@@ -109,7 +109,8 @@ impl Recovery for NomadStart {
     }
 
     fn plan(&self, case: &Case<'_, Nomad>, sizes: &DataSizes, refusals: &mut Refusals) -> NomadStartPlan {
-        let (servers, paused) = (case.servers, &case.earlier.targets.paused);
+        let servers = case.servers;
+        let paused = &case.earlier.targets.paused;
         let only = Some(self.named.union(paused));
         let advice = quorum::advise(&quorum::ClusterReading { only, can_ask: false, ..cluster(servers) });
         let Advice { are, start, join, .. } = &advice;

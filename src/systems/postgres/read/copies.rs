@@ -63,7 +63,8 @@ async fn compare(
     if !matches!(copy.form, CopyForm::Postgres { .. }) {
         return;
     }
-    let (user, bin) = (owner.user.clone(), owner.bin.clone());
+    let user = owner.user.clone();
+    let bin = owner.bin.clone();
     let mut server =
         PostgresServer { user, bin, data: copy.path.clone(), role: PostgresRole::Fenced, ..PostgresServer::default() };
     let host = host.within(120);

@@ -183,7 +183,8 @@ pub async fn patroni(
     let answers = ask_if(runs && keys.api.is_some(), PatroniAnswers::ask(host, &api, only_names));
     let (log, answers) = tokio::join!(ask_if(runs, log), answers);
     let shows_log = log.as_ref().is_some_and(|log| log.error.is_none());
-    let (log, answers) = (log.unwrap_or_default(), answers.unwrap_or_default());
+    let log = log.unwrap_or_default();
+    let answers = answers.unwrap_or_default();
     let status = answers.status.as_ref();
     server.manager_stopped = !runs && found.launch.running.is_some();
     server.manager_paused = status.is_some_and(|status| status.pause);

@@ -133,7 +133,8 @@ fn settings(config: &Map<String, Json>) -> PatroniSettings {
 impl PatroniAnswers {
     /// Asks all at once. Without its store, the list of members takes all the time that it is given.
     pub async fn ask(host: &InspectedHost<'_>, api: &PatroniApi, only_names: bool) -> Self {
-        let (patient, hasty) = (host.within(3), host.within(if only_names { 1 } else { 3 }));
+        let patient = host.within(3);
+        let hasty = host.within(if only_names { 1 } else { 3 });
         // the restore_command of a standby cluster may have a password
         let secret = hasty.secretly();
         let (status, cluster, config) = tokio::join!(

@@ -66,7 +66,8 @@ pub(in crate::postgres) fn against_direct_change(view: &PostgresView<'_>) -> Ref
     let PostgresView { managed, unread, copies, unknown, up, .. } = view;
     let mut refusals = Refusals::default();
     if managed.some() {
-        let (manager, managed) = (managed.one().manager.clone(), managed.names());
+        let manager = managed.one().manager.clone();
+        let managed = managed.names();
         if up.any(|server| server.present && !server.manages_for_good) {
             refusals.add(CannotChangePostgres::PartlyManaged { manager, managed });
         } else {

@@ -52,7 +52,8 @@ impl Recovery for PatroniRejoin {
 }
 
 fn question(view: &PostgresView<'_>, server: &PostgresServer, params: &RejoinParams, run: &str) -> String {
-    let (name, head) = (&server.name, &view.head);
+    let name = &server.name;
+    let head = &view.head;
     let kept = params.kept_in(server, run);
     let deletes = !params.safety_copy;
     let act = vec![format!("Patroni on {name} is stopped, and then gives it a new copy of {head}.")];

@@ -130,7 +130,8 @@ impl PostgresRejoin {
     }
 
     fn check(&self, view: &PostgresView<'_>, server: &PostgresServer, by: RejoinMethod, refusals: &mut Refusals) {
-        let (name, head) = (|| server.name.clone(), || view.head.names());
+        let name = || server.name.clone();
+        let head = || view.head.names();
         let keeps = !self.params.discard_data;
         self.params.check_server(view, server, view.unknown.has(server), refusals);
         refusals.when(
@@ -189,7 +190,8 @@ impl RejoinParams {
     ) {
         let PostgresView { ahead, writers, foreign, .. } = view;
         let primary = view.head.one();
-        let (name, head) = (|| server.name.clone(), || view.head.names());
+        let name = || server.name.clone();
+        let head = || view.head.names();
         refusals.when(!primary.answers, CannotRejoinPostgres::NoPrimary);
         if !self.discard_data {
             let has_own_data = !gives_way && writers.and(&[ahead, foreign]).has(server);

@@ -56,7 +56,8 @@ impl Recovery for VaultForce {
     }
 
     async fn read(&self, request: &InspectionRequest<'_, Vault>) -> (VaultServers, VaultForceAnswers) {
-        let (hosts, servers) = (hosts(request), read_servers_and_note(request, VaultLogs::Always).await);
+        let hosts = hosts(request);
+        let servers = read_servers_and_note(request, VaultLogs::Always).await;
         let raft = force::read(&hosts, &servers, &self.advise(&servers, &request.params), &self.params).await;
         let sizes = safety_copy::read(&hosts, &servers, &self.params.copy, true).await;
         let against_start = risks::can_stop(request, &servers, None).await;
@@ -64,7 +65,8 @@ impl Recovery for VaultForce {
     }
 
     fn plan(&self, case: &Case<'_, Vault>, answers: &VaultForceAnswers, refusals: &mut Refusals) -> VaultForcePlan {
-        let (servers, params) = (case.servers, &self.params);
+        let servers = case.servers;
+        let params = &self.params;
         let advice = self.advise(servers, case.params);
         let survivors = servers.names().without(&params.lost);
         guards::setup(servers, NeededStorage::Raft, refusals);

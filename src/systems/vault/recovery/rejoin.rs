@@ -52,7 +52,9 @@ impl Recovery for VaultRejoin {
     }
 
     fn plan(&self, case: &Case<'_, Vault>, (): &(), refusals: &mut Refusals) -> VaultRejoinPlan {
-        let (servers, joining, advice) = (case.servers, &self.joining, advise(case));
+        let servers = case.servers;
+        let joining = &self.joining;
+        let advice = advise(case);
         guards::setup(servers, NeededStorage::Raft, refusals);
         if !refusals.is_empty() {
             let needless = proposal::unjudged(advice.state, refusals);

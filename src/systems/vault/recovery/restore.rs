@@ -99,7 +99,8 @@ impl Recovery for VaultRestore {
     }
 
     fn plan(&self, case: &Case<'_, Vault>, answers: &VaultRestoreAnswers, refusals: &mut Refusals) -> VaultRestorePlan {
-        let (servers, advice) = (case.servers, advise(case));
+        let servers = case.servers;
+        let advice = advise(case);
         guards::setup(servers, NeededStorage::Raft, refusals);
         refusals.on(&advice.are.outsiders, CannotRestoreVault::Outsider);
         let active = those(servers, |server| self.beside_leader && server.own.active && !server.own.restoring);
@@ -110,7 +111,8 @@ impl Recovery for VaultRestore {
                 (RestoreTargets::through(leader, unsealed), None)
             }
             _ => {
-                let (is_led, restored) = (!active.is_empty(), servers.names().without(&self.lost));
+                let is_led = !active.is_empty();
+                let restored = servers.names().without(&self.lost);
                 self.check_data(servers, &advice, is_led, refusals);
                 guards::give_up(servers, &self.lost, &advice, refusals);
                 guards::restart(servers, &restored, refusals);

@@ -41,7 +41,8 @@ impl Recovery for VaultRestart {
     }
 
     fn plan(&self, case: &Case<'_, Vault>, against_start: &Refusals, refusals: &mut Refusals) -> VaultRestartPlan {
-        let (servers, named) = (case.servers, self.only.clone());
+        let servers = case.servers;
+        let named = self.only.clone();
         let advice = quorum::advise(&cluster(servers));
         guards::setup(servers, NeededStorage::Raft, refusals);
         if !refusals.is_empty() {

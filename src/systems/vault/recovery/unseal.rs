@@ -63,7 +63,8 @@ impl Recovery for VaultUnseal {
     }
 
     fn plan(&self, case: &Case<'_, Vault>, sizes: &DataSizes, refusals: &mut Refusals) -> VaultUnsealPlan {
-        let (servers, advice) = (case.servers, advise(case));
+        let servers = case.servers;
+        let advice = advise(case);
         guards::setup(servers, NeededStorage::Any, refusals);
         if !refusals.is_empty() {
             let needless = proposal::unjudged(advice.state, refusals);

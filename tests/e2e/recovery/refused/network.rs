@@ -50,7 +50,8 @@ steps:
 
 /// The operator reaches it, and it reaches nobody: that it gets no answer proves nothing.
 pub(super) fn a_vantage_that_sees_nothing(outage: &Outage<'_>) {
-    let (env, lab) = (&outage.env, outage.env.lab);
+    let env = &outage.env;
+    let lab = outage.env.lab;
     let runbook = env.write("gone.yaml", GONE);
     let run = || env.run(&[&runbook, "-i", &outage.inventory]);
     let seen = |ran: &crate::support::controller::Ran, host: &str| {
@@ -73,7 +74,8 @@ pub(super) fn a_vantage_that_sees_nothing(outage: &Outage<'_>) {
 
 /// The operator loses the network while the question stands. What nobody answers then proves nothing.
 pub(super) fn the_operators_network_is_dead(outage: &Outage<'_>) {
-    let (env, lab) = (&outage.env, outage.env.lab);
+    let env = &outage.env;
+    let lab = outage.env.lab;
     lab.say("consul-4", "sudo -n touch /etc/service/consul/down");
     fault(lab, "power-off consul-4");
     let before = outage.state();

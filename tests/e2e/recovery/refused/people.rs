@@ -7,7 +7,8 @@ use crate::support::controller::Controller;
 
 /// Wrong words: no run is even made.
 pub(super) fn mistakes(outage: &Outage<'_>) {
-    let (env, subject) = (&outage.env, outage.subject());
+    let env = &outage.env;
+    let subject = outage.subject();
     let before = outage.state();
     let runs = |env: &Controller<'_>| env.refloat(&["runs", "--output", "json"]).out;
     let made = runs(env);
@@ -35,7 +36,8 @@ pub(super) fn mistakes(outage: &Outage<'_>) {
 }
 
 pub(super) fn confirmations(outage: &Outage<'_>) {
-    let (env, subject) = (&outage.env, outage.subject());
+    let env = &outage.env;
+    let subject = outage.subject();
     let before = outage.state();
     let ran = env.run(&subject);
     let give = format!("answer with --confirm 'dc1@{}'", &env.plan(&subject)[..8]);
