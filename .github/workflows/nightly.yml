@@ -1,4 +1,4 @@
-# Runs each piece of `make nightly` as a job, in the same container as CI.
+# Runs `make nightly` in the same container as CI, and checks the dependencies against the latest advisories.
 name: Nightly
 
 on:
@@ -14,42 +14,20 @@ defaults:
     shell: bash
 
 jobs:
-  list:
+  advisories:
     runs-on: ubuntu-24.04
-    timeout-minutes: 5
-    outputs:
-      pieces: ${{ steps.list.outputs.pieces }}
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - id: list
-        run: echo "pieces=$(bash tests/scripts/nightly.sh --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
-
-  build:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 20
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: make build
-      - uses: actions/upload-artifact@v6
-        with:
-          name: refloat
-          path: target/release/refloat
-          retention-days: 1
+      - run: cargo install --locked cargo-deny
+      - run: cargo deny check advisories licenses sources
 
-  piece:
-    name: ${{ matrix.piece }}
-    needs: [list, build]
+  tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        piece: ${{ fromJSON(needs.list.outputs.pieces) }}
+    timeout-minutes: 180
     container:
       image: rust:1.95-bookworm
       options: --privileged --init --volume /tmp
@@ -58,15 +36,21 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - uses: actions/download-artifact@v7
+      # The pieces take turns by the results of the nights before, which this job does not commit.
+      - uses: actions/cache/restore@v5
         with:
-          name: refloat
-          path: /opt/refloat
-      - name: Run the piece
+          path: /srv/refloat/tests/nightly.tsv
+          key: nightly-${{ github.run_id }}
+          restore-keys: nightly-
+      - run: make nightly
         working-directory: /srv/refloat
-        env:
-          PIECE: ${{ matrix.piece }}
-          REFLOAT_BIN: /opt/refloat/refloat
-        run: |
-          chmod +x "$REFLOAT_BIN"
-          make nightly ONLY="$PIECE"
+      - if: always()
+        uses: actions/cache/save@v5
+        with:
+          path: /srv/refloat/tests/nightly.tsv
+          key: nightly-${{ github.run_id }}
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: logs
+          path: /srv/refloat/target/nightly/*.log

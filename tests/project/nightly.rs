@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
+use std::sync::LazyLock;
 
 use regex::Regex;
 
@@ -12,11 +13,22 @@ fn text(file: &str) -> String {
     fs::read_to_string(root().join(file)).expect(file)
 }
 
-/// The table of `nightly.sh`: the name and the command of each piece.
-fn pieces() -> Vec<(String, String)> {
-    let script = text("tests/scripts/nightly.sh");
-    let table = script.lines().skip_while(|line| !line.ends_with("<<'END'")).skip(1).take_while(|line| *line != "END");
-    table.filter_map(|line| line.split_once(' ')).map(|(name, command)| (name.into(), command.trim().into())).collect()
+fn python(args: &[&str]) -> String {
+    let mut python = Command::new("python3");
+    let output =
+        python.arg("-B").args(args).current_dir(root()).env_remove("CONTINUE").output().expect("Python starts");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("text")
+}
+
+/// The name and the command of each piece.
+fn pieces() -> &'static [(String, String)] {
+    static PIECES: LazyLock<Vec<(String, String)>> = LazyLock::new(|| {
+        let list = python(&["tests/scripts/nightly", "--all", "--list"]);
+        let cells = list.lines().map(|line| line.split('\t').collect::<Vec<_>>());
+        cells.map(|cells| (cells[0].to_owned(), cells[2].to_owned())).collect()
+    });
+    &PIECES
 }
 
 fn is_piece(name: &str) -> bool {
@@ -33,7 +45,7 @@ fn sets() -> Vec<(String, String)> {
 #[test]
 fn every_set_of_tests_runs() {
     let pieces = pieces();
-    let runs = |set: &str| pieces.iter().any(|(_, command)| format!("{command};").contains(&format!("tests {set};")));
+    let runs = |set: &str| pieces.iter().any(|(_, command)| command.ends_with(&format!("test.sh {set}")));
     assert_eq!(
         sets().into_iter().map(|(set, _)| set).filter(|set| !runs(set)).collect::<Vec<_>>(),
         ["gate", "kills-random"]
@@ -63,14 +75,45 @@ fn every_ignored_test_has_one_set() {
 }
 
 #[test]
-fn every_system_has_outages() {
-    let folders = fs::read_dir(root().join("runbooks")).expect("a folder").flatten();
-    let systems: Vec<_> = folders.filter(|folder| folder.path().join("tests/outages.drill.yaml").exists()).collect();
-    assert!(!systems.is_empty());
-    for system in systems {
-        let name = format!("regressions-{}", system.file_name().display());
-        assert!(is_piece(&name), "add the piece {name} to tests/scripts/nightly.sh");
+fn the_queue_plans_stops_and_goes_on() {
+    python(&["-m", "unittest", "discover", "tests/scripts/nightly"]);
+}
+
+#[test]
+fn each_night_has_an_outage_that_reaches_each_recovery() {
+    let fixed = text("tests/outages/fixed.tsv");
+    let reached: BTreeSet<&str> =
+        fixed.lines().filter_map(|row| row.split('\t').nth(3)).flat_map(|names| names.split(' ')).collect();
+    let mut missing = BTreeSet::new();
+    for system in fs::read_dir(root().join("runbooks")).expect("a folder").flatten() {
+        if !system.path().join("tests/outages.drill.yaml").exists() {
+            continue;
+        }
+        for file in fs::read_dir(system.path()).expect("a folder").flatten() {
+            let book = fs::read_to_string(file.path()).unwrap_or_default();
+            let name = format!("{}/{}", system.file_name().display(), file.path().file_stem().unwrap().display());
+            let changes = book.contains("\nrisk: destructive") || book.contains("\nrisk: reversible");
+            if changes && !reached.contains(name.as_str()) {
+                missing.insert(name);
+            }
+        }
     }
+    // pods have outages of their own, and a proof runs inside each recovery
+    let others = ["consul/kubernetes-quorum-loss", "consul/proof", "nomad/proof"];
+    assert_eq!(Vec::from_iter(missing), others, "name each under `reaches` in tests/outages/fixed.tsv");
+}
+
+#[test]
+fn each_difference_is_in_one_world() {
+    let merged = text("tests/scripts/worlds/merged.txt");
+    let mut used: Vec<&str> =
+        merged.lines().filter(|line| !line.starts_with('#')).flat_map(|line| line.split('+')).collect();
+    used.sort_unstable();
+    let files = fs::read_dir(root().join("tests/scripts/worlds")).expect("a folder").flatten();
+    let names = files.filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".sh")?.to_owned()));
+    // the drills run in the plain lab
+    let names: BTreeSet<String> = names.filter(|name| !name.ends_with(".controller") && name != "plain").collect();
+    assert_eq!(used, Vec::from_iter(names), "add each to a line of tests/scripts/worlds/merged.txt");
 }
 
 #[test]
@@ -84,12 +127,12 @@ fn worlds_run_every_consul_runbook() {
 }
 
 #[test]
-fn results_name_each_piece_at_most_once() {
+fn each_result_is_of_a_piece() {
+    let names: BTreeSet<&str> = pieces().iter().map(|(name, _)| name.as_str()).collect();
+    assert_eq!(names.len(), pieces().len(), "two pieces have one name");
     let results = text("tests/nightly.tsv");
-    let mut pieces = pieces();
-    for name in results.lines().skip(1).filter_map(|row| row.split('\t').nth(2)) {
-        let at = pieces.iter().position(|(piece, _)| piece == name);
-        pieces.remove(at.unwrap_or_else(|| panic!("{name} is no piece, or has two results")));
+    for name in results.lines().skip(1).filter_map(|row| row.split('\t').next()) {
+        assert!(names.contains(name), "{name} is no piece: delete its line");
     }
 }
 

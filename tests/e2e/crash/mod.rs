@@ -167,7 +167,7 @@ fn a_kill_at_points_of_many_kinds_and_steps() {
         let few: Vec<u64> = (0..FEW).map(|n| order[(first + n * strata / FEW) % strata]).collect();
         eprintln!(
             "NOT ALL POINTS: {} of {}, each in another step or of another kind, seed {seed} (REFLOAT_SEED); all of \
-             them: make nightly ONLY=kills-points",
+             them: make nightly ONLY=kills-report",
             few.len(),
             whole.points.len()
         );

@@ -18,8 +18,8 @@ from hashlib import sha256
 from pathlib import Path
 
 import lanes
-import plan
 import results
+import schedule
 from pieces import ROOT, Piece, all_pieces
 from results import Result
 
@@ -71,7 +71,7 @@ def minutes(seconds: float) -> str:
     return f"{seconds / 60:.0f} min"
 
 
-def run(turns: list[plan.Turn], night: Night, limit: float, sources: dict[str, str]) -> list[str]:
+def run(turns: list[schedule.Turn], night: Night, limit: float, sources: dict[str, str]) -> list[str]:
     """Returns the pieces that failed."""
     began = time.monotonic() - night.seconds
     commit = current_commit()
@@ -81,7 +81,7 @@ def run(turns: list[plan.Turn], night: Night, limit: float, sources: dict[str, s
         night.seconds = time.monotonic() - began
         (FOLDER / "night.json").write_text(json.dumps(asdict(night)))
 
-    def start(turn: plan.Turn) -> subprocess.Popen[bytes]:
+    def start(turn: schedule.Turn) -> subprocess.Popen[bytes]:
         log = FOLDER / f"{turn.piece.name}.log"
         if turn.piece.labs is None:
             print(f"{turn.piece.name} has the machine to itself. Follow it in {log}", flush=True)
@@ -93,7 +93,8 @@ def run(turns: list[plan.Turn], night: Night, limit: float, sources: dict[str, s
         name = job.turn.piece.name
         verdict = "ok" if job.process.returncode == 0 else "FAILED"
         result = Result(name, verdict, job.seconds, f"{datetime.now(UTC):%Y-%m-%dT%H:%M}", commit, night.seed, sources[name])
-        results.write(RESULTS, {**results.read(RESULTS), name: result})
+        kept = {piece: last for piece, last in results.read(RESULTS).items() if piece in sources}
+        results.write(RESULTS, {**kept, name: result})
         (night.passed if result.passed else failed).append(name)
         save()
         print(f"{minutes(night.seconds):>7}  {verdict:6} {job.seconds:5} s  {name}", flush=True)
@@ -116,16 +117,16 @@ def arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def choose(args: argparse.Namespace, pieces: list[Piece], sources: dict[str, str]) -> list[plan.Turn]:
+def choose(args: argparse.Namespace, pieces: list[Piece], sources: dict[str, str]) -> list[schedule.Turn]:
     known = results.read(RESULTS)
     if not args.names and not args.all and not args.stale:
-        return plan.one_night(pieces, known, sources)
-    if unknown := [name for name in args.names if not plan.named(pieces, name)]:
+        return schedule.one_night(pieces, known, sources)
+    if unknown := [name for name in args.names if not schedule.named(pieces, name)]:
         raise SystemExit(f"There is no piece `{unknown[0]}`. To see them: make nightly ONLY='--all --list'")
-    chosen = [piece for piece in pieces if not args.names or any(plan.named([piece], name) for name in args.names)]
+    chosen = [piece for piece in pieces if not args.names or any(schedule.named([piece], name) for name in args.names)]
     if args.stale:
         chosen = [piece for piece in chosen if piece.name not in known or not known[piece.name].passed]
-    return plan.all_of(chosen, known)
+    return schedule.all_of(chosen, known)
 
 
 def main() -> int:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import mean
 
-from plan import Turn
+from schedule import Turn
 
 CORES = len(os.sched_getaffinity(0))
 # The lab of an outage is busier than that of a drill, and gets busy later. So the limits are below those of `refloat drill`.
