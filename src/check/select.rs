@@ -102,8 +102,11 @@ impl<'a> RunbookSelector<'a> {
             self.is_shared |= files.len() + ungrouped.len() > 1;
         }
         let (attempts, left_out) = self.plan(files, &StandInServers::default(), table);
-        let others = left_out.iter().chain(ungrouped.books());
-        let unknown_param = if self.is_shared { unknown_param(self.scope.params, &attempts, others) } else { None };
+        let unknown_param = if self.is_shared {
+            unknown_param(self.scope.params, &attempts, left_out.iter().chain(ungrouped.books()))
+        } else {
+            None
+        };
         Ok(RunbookSelection { attempts, ungrouped, unknown_param })
     }
 

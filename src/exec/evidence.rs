@@ -41,9 +41,11 @@ pub(super) fn asks(
     step: &Step,
     host: &str,
 ) -> BTreeMap<String, Redacted> {
+    if step.sensitive {
+        return BTreeMap::new();
+    }
     let view = HostValues::new(&at.scope, Some(host), None);
-    let asked: Vec<_> = if step.sensitive { Vec::new() } else { probes.iter().collect() };
-    asked.into_iter().filter_map(|(name, probe)| Some((name.clone(), redactor.redact(probe.request(&view)?)))).collect()
+    probes.iter().filter_map(|(name, probe)| Some((name.clone(), redactor.redact(probe.request(&view)?)))).collect()
 }
 
 /// Returns the values that a pick reads, by candidate host; none for a sensitive step.

@@ -96,7 +96,7 @@ impl ServedInventory {
             if self.knows(&round.inventory) { Vec::new() } else { round.checks.iter().filter_map(stored).collect() };
         let overtaken =
             round.checks.iter().filter(has_symptom).filter_map(stored).filter(|pair| pair.1 == Health::Healthy);
-        skipped.chain(unseen.chain(overtaken).map(|(survey, _)| survey)).collect()
+        skipped.chain(unseen.into_iter().chain(overtaken).map(|(survey, _)| survey)).collect()
     }
 }
 

@@ -359,7 +359,7 @@ impl<'a> Walk<'a, '_> {
         self.scope.each(around_it);
         self.log(step, &about, around);
         if guessed {
-            for one in self.all[first..].iter_mut() {
+            for one in &mut self.all[first..] {
                 one.if_picked =
                     if one.certain && about.contains(&one.placement.subject) { choice.clone() } else { None };
                 one.certain = false;

@@ -298,7 +298,7 @@ impl<'a> Walk<'a, '_> {
         let only_if: Vec<String> = around.conditions.iter().map(Expr::words).chain(around.chosen.clone()).collect();
         let mut all = Vec::new();
         if step.touches_hosts() {
-            for host in hosts.iter() {
+            for host in hosts {
                 for on in elsewhere.as_deref().unwrap_or(std::slice::from_ref(host)) {
                     let placement = Placement { subject: host.clone(), executor: on.clone() };
                     if step.members().is_empty() {

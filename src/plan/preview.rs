@@ -233,7 +233,7 @@ fn one(
         rows.push(left_out(None, what));
     }
     if !nobody {
-        for items in own.as_deref().unwrap_or(around.each).iter() {
+        for items in own.as_deref().unwrap_or(around.each) {
             if matches!(step.body, StepBody::Group(_)) {
                 match skipped(step, None, scope) {
                     Some(skipped) => rows.push(skipped),

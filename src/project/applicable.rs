@@ -36,8 +36,8 @@ pub fn left_out<'a>(
     let inventory = inventory()?;
     // all built-in systems have the param `servers`, which does not say which of them runs there
     let lacks_group = || book.applies_to.iter().find(|needed| inventory.group(&needed.group).is_none());
-    let why = if is_built_in && !is_asked_for { lacks_group() } else { None };
-    let why = match why {
+    let lacking = if is_built_in && !is_asked_for { lacks_group() } else { None };
+    let why = match lacking {
         Some(needed) => needed.unmet(inventory, None),
         None => unmet(&book, inventory, params),
     };

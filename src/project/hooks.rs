@@ -49,7 +49,8 @@ impl Hooks {
         }
         let source = sources.add(file.display().to_string(), content.as_str());
         let syntax = Diagnostics::new();
-        let tree = if syntax.has_errors() { None } else { text::parse(source, &content, &syntax) };
+        let tree = text::parse(source, &content, &syntax);
+        let tree = if syntax.has_errors() { None } else { tree };
         let Some(tree) = tree else {
             if content.lines().any(|line| line.trim_start_matches([' ', '"', '\'', '{']).starts_with(KEY)) {
                 unknown("it is not valid YAML");

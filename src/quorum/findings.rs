@@ -71,8 +71,11 @@ impl<'a> View<'a> {
             ("not_asked", self.those(|server| self.led.contains(&server) && server.serves.is_none())),
         ];
         let mut causes: Causes = found.into_iter().map(|(code, servers)| (code.to_owned(), names(&servers))).collect();
-        let two_leaders =
-            if leaders.len() > 1 { leaders.iter().map(|leader| (*leader).to_owned()).collect() } else { Vec::new() };
+        let two_leaders = if leaders.len() > 1 {
+            leaders.iter().map(|leader| (*leader).to_owned()).collect()
+        } else {
+            HostSet::default()
+        };
         causes.insert("two_leaders".to_owned(), two_leaders);
         causes.insert("unlisted".to_owned(), kept.strangers().iter().map(|member| member.address.clone()).collect());
         causes.extend(OBSTACLES.map(|code| (code.to_owned(), HostSet::new())));

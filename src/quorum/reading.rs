@@ -317,8 +317,7 @@ impl ServerReading {
 
     pub(super) fn position(&self) -> Option<RaftPosition> {
         let is_told = self.state != ProcessState::Silent && self.log.state != Some(LogKind::Unknown);
-        let found = Some(RaftPosition { term: self.log.term?, index: self.log.index? });
-        if is_told { found } else { None }
+        is_told.then_some(RaftPosition { term: self.log.term?, index: self.log.index? })
     }
 
     pub(super) fn is_reachable(&self) -> bool {

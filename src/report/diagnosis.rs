@@ -230,7 +230,7 @@ fn open_run(open: &OpenRun, look: TerminalStyle) -> Vec<String> {
     });
     let mut lines = labelled("Open run:", &look.paint(BOLD, "Open run:"), &text.join(" "), look);
     if open.stopped {
-        lines.extend(command(&open.close, look).into_iter());
+        lines.extend(command(&open.close, look));
     }
     lines
 }

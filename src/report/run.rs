@@ -173,7 +173,7 @@ impl<'a> RunReport<'a> {
         let is_terminal = width < usize::MAX;
         let (mut view, _) = self.flat_view();
         if is_terminal {
-            for event in view.events.iter_mut() {
+            for event in &mut view.events {
                 event.step = titled(&event.step, self.state);
             }
         }

@@ -72,7 +72,7 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     view.next.extend(state.keep_away());
     view.next.extend(duty_words(state));
     if status != RunStatus::Alive {
-        view.next.extend(pause_words(state).into_iter());
+        view.next.extend(pause_words(state));
     }
     view
 }

@@ -110,8 +110,10 @@ impl Section {
 /// The lines of the sections: for one screen of a terminal or `most` of its rows, or else all of them.
 pub(super) fn fit(mut sections: Vec<Section>, terminal: Option<TerminalStyle>, most: Option<usize>) -> Vec<String> {
     let look = terminal.unwrap_or(TerminalStyle { colour: false, width: usize::MAX, height: usize::MAX });
-    let room =
-        if terminal.is_some() { most.unwrap_or(look.height.max(SCREEN) - 1) } else { look.height.max(SCREEN) - 1 };
+    let room = match most {
+        Some(most) if terminal.is_some() => most,
+        _ => look.height.max(SCREEN) - 1,
+    };
     for section in &mut sections {
         let width = look.width.saturating_sub(section.indent + 1);
         section.lines = section.lines.iter().flat_map(|line| wrap(line, width)).collect();

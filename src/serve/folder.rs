@@ -139,13 +139,8 @@ impl ServedFolder {
         let all = self.inventories();
         let found = match name {
             Some(name) => all.get_key_value(name),
-            None => {
-                if all.len() == 1 {
-                    all.first()
-                } else {
-                    None
-                }
-            }
+            None if all.len() == 1 => all.first(),
+            None => None,
         };
         found.map(|(name, sources)| (name.clone(), sources.clone())).ok_or_else(|| {
             let names: Vec<&str> = all.keys().map(String::as_str).collect();

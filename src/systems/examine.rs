@@ -203,10 +203,9 @@ pub async fn signs(host: &InspectedHost<'_>, subject: &ExaminedServer, api: ApiS
     }
     if signs.api != ApiState::Answers {
         let Volume { denied, error, .. } = volume(host, &subject.store, Some(&subject.user)).await;
-        signs.denied = Some(if denied.is_none() {
-            error.map_or(Ok(denied), |why| Err(NoAnswer::Unknown(why)))
-        } else {
-            Ok(denied)
+        signs.denied = Some(match error {
+            Some(why) if denied.is_none() => Err(NoAnswer::Unknown(why)),
+            _ => Ok(denied),
         });
     }
     signs

@@ -306,7 +306,7 @@ impl Document<'_> {
         let span = value.span.range();
         let start = value.span.range().start;
         let old = &self.text[span.clone()];
-        let key = if self.is_flow(parent) { None } else { key };
+        let key = if self.is_flow(parent) { None } else { *key };
         let Some(key) = key else {
             let gap = if old.is_empty() { " " } else { "" };
             return (span, format!("{gap}{}", self.in_flow(parent, start, new, old)));

@@ -125,7 +125,7 @@ async fn finish_duties(
     let stays: Vec<Duty> =
         duties.extract_if(.., |duty| duty.is_pause() && !args.close && !args.duties.contains(&duty.name())).collect();
     if duties.is_empty() && common.output == OutputFormat::Text {
-        for duty in stays.iter() {
+        for duty in &stays {
             let name = escape(&duty.name());
             sayln!("{name}: stays until the host is back in service. To lift it now: refloat duty {id} {name}");
         }

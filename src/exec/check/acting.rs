@@ -340,9 +340,7 @@ fn request(body: &str, own: &[String]) -> String {
     if !body.contains_key("script") {
         return serde_json::Value::Object(body.clone()).to_string();
     }
-    let Some(script) = text("script").or(Some("")) else {
-        return serde_json::Value::Object(body.clone()).to_string();
-    };
+    let script = text("script").unwrap_or_default();
     let mut how = String::new();
     for (word, name) in [("as", "user"), ("in", "cwd"), ("by", "shell")] {
         if let Some(value) = text(name) {

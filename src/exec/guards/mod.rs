@@ -118,7 +118,7 @@ impl<'a> Guards<'a> {
                 judged = guard::judge(guard, surface, placement.as_ref()).await;
             }
             if !step.sensitive {
-                for seen in judged.seen.iter_mut() {
+                for seen in &mut judged.seen {
                     with_evidence(at, guard, seen, placement.as_ref().map(|placement| placement.subject.as_str()));
                 }
             }
@@ -136,7 +136,7 @@ impl<'a> Guards<'a> {
         let asked = join_all(asked);
         let mut judgements = self.cancel.unless_stopped(asked).await?;
         if step.sensitive {
-            for judgement in judgements.iter_mut() {
+            for judgement in &mut judgements {
                 judgement.subject.clone_from(&judgement.guard);
                 judgement.seen.iter_mut().for_each(|seen| seen.what = not_shown(seen.brief.as_deref()).into());
             }

@@ -65,8 +65,8 @@ impl Recheck<'_> {
     /// The hosts for which an earlier step runs at this place; `None` stands for a step without hosts.
     fn places(&self, at: &WalkPosition, step: &Step) -> Vec<Option<String>> {
         let opened = self.run.log.with_state(|state| Some(opening(state, self.at, step)?.hosts.clone()));
-        let all = if self.run.skips.reason(step).is_none() { opened } else { None };
-        let all = match all {
+        let opened = if self.run.skips.reason(step).is_none() { opened } else { None };
+        let all = match opened {
             None => Vec::new(),
             Some(_) if step.hosts.is_none() => vec![None],
             Some(hosts) => hosts.into_iter().map(Some).collect(),

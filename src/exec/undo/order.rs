@@ -71,7 +71,7 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
     let newest = |part: &Part<'_>| part.keys.iter().filter_map(|key| order.get(key).copied()).max();
     let restored = if undone { Vec::new() } else { restored(state, steps, only) };
     if !undone {
-        parts.extend(outdated(state, steps, only, (&parts, &restored), &order).into_iter());
+        parts.extend(outdated(state, steps, only, (&parts, &restored), &order));
     }
     parts.sort_by_cached_key(|part| std::cmp::Reverse(newest(part)));
     let mut backs: Vec<UndoBatch<'a>> = Vec::new();

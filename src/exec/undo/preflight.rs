@@ -109,7 +109,8 @@ impl Undoer<'_> {
     pub(super) async fn obstacles(&self, at: &WalkPosition, backs: &[UndoBatch<'_>]) -> Left {
         let mut left = Left::new();
         for back @ UndoBatch { step, item, placements, .. } in backs {
-            let (step, at) = (*step, &self.loops.place_of(at, step, *item));
+            let step = *step;
+            let at = &self.loops.place_of(at, step, *item);
             let mut copies = Vec::new();
             for (placement, keys) in placements {
                 let UndoStrategy::List(entries) = &step.undo else { continue };

@@ -154,8 +154,8 @@ impl Run {
         let own = outputs_of_hosts(book);
         let hosts = at.scope.static_targets().get(HOSTS);
         let outputs = book.outputs.iter().map(|(name, expression)| {
-            let value = if own.contains(&name.as_str()) { hosts.map(Vec::as_slice) } else { None };
-            let value = match value {
+            let of_hosts = if own.contains(&name.as_str()) { hosts.map(Vec::as_slice) } else { None };
+            let value = match of_hosts {
                 None => of(expression, None),
                 Some([one]) => of(expression, Some(one.as_str())),
                 Some(hosts) => {

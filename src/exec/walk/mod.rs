@@ -124,7 +124,7 @@ impl Run {
         let own = if matches!(step.body, StepBody::Use(_)) { Vec::new() } else { hosts.clone() };
         at.scope.open(&step.id.value, &own);
         if at.late {
-            for host in own.iter() {
+            for host in &own {
                 outputs::regain(at, step, host);
             }
         }

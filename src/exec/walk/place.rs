@@ -108,7 +108,7 @@ impl WalkPosition {
     pub(crate) fn blast_after(&self, scope: &RunScope, step: &Step) -> refloat_view::BlastRadius {
         let mut blast = scope.blast_after(&step.path, self.late);
         if self.late {
-            for (_, changed) in blast.stages.iter_mut() {
+            for (_, changed) in &mut blast.stages {
                 changed.hosts.retain(|host| self.includes(host));
             }
         }

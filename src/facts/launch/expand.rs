@@ -100,11 +100,9 @@ impl Scope {
 
     fn fill(&mut self, mut raw: &str, quoted: bool, splits: bool, words: &mut Words, depth: usize) {
         while !raw.is_empty() {
-            if depth >= MAX_DEPTH || !self.spend(1) {
-                return words.push(&UNRESOLVED.to_string());
-            }
-            let Some(mut length) = piece(raw, quoted, 0) else {
-                return words.push(&UNRESOLVED.to_string());
+            let mut length = match piece(raw, quoted, 0) {
+                Some(length) if depth < MAX_DEPTH && self.spend(1) => length,
+                _ => return words.push(&UNRESOLVED.to_string()),
             };
             if length == 1 && raw.starts_with('$') {
                 let is_special = raw[1..].starts_with(|c: char| c.is_ascii_digit() || "@*#?$!".contains(c));

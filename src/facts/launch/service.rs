@@ -115,10 +115,9 @@ impl<'a> Service<'a> {
     pub fn role(self, answers: &Answers, subject: &LaunchSubject) -> Role {
         let Some(supervisor) = self.supervisor else { return Role::Unrelated };
         let mut start = Start::new(answers, subject, &format!("the service {}", self.name));
-        let followed = if supervisor == "systemd" { self.unit } else { None };
-        let followed = match followed {
-            Some(unit) => follow_unit(answers, unit, &mut start),
-            None => self.follow_script(supervisor, &mut start),
+        let followed = match self.unit {
+            Some(unit) if supervisor == "systemd" => follow_unit(answers, unit, &mut start),
+            _ => self.follow_script(supervisor, &mut start),
         };
         let outline = Launch { running: Some(false), ..self.outline(supervisor) };
         let Some(server) = start.server else {

@@ -38,10 +38,7 @@ impl<'a> Flags<'a> {
     pub fn of<'s>(&self, sources: &'s [String]) -> Vec<(&'s str, &'a str)> {
         let matching = |source: &'s String, (flag, value): (&str, &'a str)| match name(source)?.split_once(' ') {
             // `-c name` stands for `-c name=value`
-            Some((own, key)) => {
-                let found = Some((source.as_str(), value.strip_prefix(key)?.strip_prefix('=')?));
-                if own == flag { found } else { None }
-            }
+            Some((own, key)) => (own == flag).then_some((source.as_str(), value.strip_prefix(key)?.strip_prefix('=')?)),
             None => (name(source) == Some(flag)).then_some((source.as_str(), value)),
         };
         self.given.iter().filter_map(|&given| sources.iter().find_map(|source| matching(source, given))).collect()

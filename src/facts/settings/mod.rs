@@ -120,7 +120,8 @@ async fn read_one(host: &dyn FactHost, launch: &Launch, query: &SettingsQuery) -
     sources.add_inline(query, &mut problems);
     let values = values::all(&sources, query, &mut problems);
     let fetch::Fetched { folders, hostname, addresses, .. } = fetched;
-    let (launch, outline) = (launch.clone(), outline::of(&sources.trees, &launch.args));
+    let launch = launch.clone();
+    let outline = outline::of(&sources.trees, &launch.args);
     let (malformed, malformed_file) = malformed.unzip();
     let read =
         FoundSettings { launch, values, files, folders, defaults, hostname, addresses, ..FoundSettings::default() };

@@ -92,8 +92,10 @@ impl AnsibleProject {
 
 /// The folder in which `group_vars` and `host_vars` of a source are. A list of hosts has none.
 fn folder_of(source: &Path) -> Option<PathBuf> {
-    if source.is_dir() { Some(source) } else { if source.exists() { source.parent() } else { None } }
-        .map(Path::to_path_buf)
+    if !source.exists() {
+        return None;
+    }
+    if source.is_dir() { Some(source) } else { source.parent() }.map(Path::to_path_buf)
 }
 
 /// The working folder or the nearest one above a source that has `ansible.cfg`, else one that has vars for playbooks.

@@ -168,7 +168,7 @@ impl Stage<'_> {
             return Ok(());
         }
         if hit.kind == Kind::Unmount {
-            for host in hit.hosts.iter() {
+            for host in &hit.hosts {
                 let stored = self.client.disk(host)?.stored;
                 self.known.unmounted.entry(host.clone()).or_insert(stored);
             }

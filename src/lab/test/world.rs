@@ -150,12 +150,9 @@ impl<'a> World<'a> {
             let seen = self.host(host);
             // changes by the step itself show in later responses
             seen.set(if unit.is_none() { after } else { None }, "commands", &command, said(told));
-            seen.undid = if undone {
-                Some(command)
-            } else {
-                let found = seen.undid.take();
-                if unit.is_none() { found } else { None }
-            };
+            if unit.is_some() {
+                seen.undid = undone.then_some(command);
+            }
         } else {
             self.host(host).own(told, after);
         }

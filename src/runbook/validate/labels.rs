@@ -166,8 +166,11 @@ impl Foreign {
             let at = read.get(0)?.range();
             let name = &read[1];
             let before = &source[..at.start];
-            let kind =
-                if before.matches('"').count() % 2 == 0 { InsertionKind::ShellWord } else { InsertionKind::Other };
+            let kind = if before.matches('"').count().is_multiple_of(2) {
+                InsertionKind::ShellWord
+            } else {
+                InsertionKind::Other
+            };
             let (what, help) = sink(kind, before, TextContext::Shell)?;
             let message = format!("`${name}` has the text of an alert's label, and cannot {what}");
             Some(Diagnostic::error("foreign-label", locate(at), message).help(help))

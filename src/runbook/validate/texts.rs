@@ -82,7 +82,7 @@ impl<'a> Texts<'a> {
     pub(super) fn one_word(&self, text: &dyn AnyText, known: &Known<'_>) {
         let source = text.source();
         if !source.span.is_nowhere() {
-            for reference in text.references().iter() {
+            for reference in text.references() {
                 // inside another helper, the author has dealt with it
                 let before = source.get(..reference.range.start).and_then(|before| before.rsplit_once("{{"));
                 let behind = source.get(reference.range.end..).unwrap_or_default().trim_start_matches(['~', ' ', ')']);

@@ -84,7 +84,7 @@ impl MountPath {
             let name = piece.strip_suffix(&start).and_then(|before| before.rsplit_once(' '));
             match piece.strip_suffix('/') {
                 Some(before) if name.is_some_and(|(_, name)| ADDRESSES.contains(&name)) => {
-                    mounted.extend([before, self.path(), "/"])
+                    mounted.extend([before, self.path(), "/"]);
                 }
                 _ => mounted.push_str(piece),
             }

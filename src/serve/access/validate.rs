@@ -170,7 +170,7 @@ fn roles(settings: &ServeSettings, diags: &Diagnostics) {
             }
         }
         if all_are_known {
-            for group in groups.iter() {
+            for group in groups {
                 known("group", group, &all_groups, diags);
             }
         }

@@ -150,7 +150,7 @@ impl App {
                 may_stray.push(alert);
             }
             if received.is_firing {
-                firing.extend(claims.into_iter());
+                firing.extend(claims);
             }
         }
         let truncation = notification.truncation(caller);

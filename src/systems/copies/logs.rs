@@ -78,7 +78,7 @@ pub async fn read(
             list.empty_start = suspects.iter().find_map(|run| empty_start(run, &copies, leader, &live));
         }
         if context.copies {
-            for copy in list.copies.iter_mut() {
+            for copy in &mut list.copies {
                 // Vault's database is a part of the log beside it
                 let is_its_log = |own: &DataCopy| {
                     own.path == copy.path

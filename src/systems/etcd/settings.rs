@@ -105,24 +105,31 @@ pub(super) async fn read_all(request: &InspectionRequest<'_, Etcd>) -> Vec<EtcdS
     join_all(request.hosts.iter().map(|(host, vars)| read(host, vars, before(host.name)))).await
 }
 
-/// `before` has the outputs of an earlier inspection, since a stopped service may not be found again.
-pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Option<&EarlierEtcdMember>) -> EtcdServer {
-    let earlier = |value: Option<&String>| value.filter(|text| !text.is_empty()).cloned();
-    let wanted = earlier(before.map(|member| &member.service)).or(vars.etcd_service.clone());
-    let (found, config) = &EtcdConfig::read(host, wanted.as_deref()).await;
-    let launch = if found.launch.error.is_none() { &found.launch } else { &Launch::default() };
+fn non_empty(text: Option<&String>) -> Option<String> {
+    text.filter(|text| !text.is_empty()).cloned()
+}
+
+/// The names and addresses of a member, with etcd's defaults. `wanted` is the service that was asked for.
+fn setup(
+    host: &InspectedHost<'_>,
+    vars: &EtcdVars,
+    before: Option<&EarlierEtcdMember>,
+    wanted: Option<&str>,
+    found: &FoundSettings,
+    config: &EtcdConfig,
+    launch: &Launch,
+) -> EtcdSetup {
     let is_read = found.error.is_none();
-    let is_static = launch.supervisor.as_deref() == Some("kubelet");
     let or = |value: &Option<String>, default: &str| value.clone().unwrap_or(default.to_owned());
     let local = |port: u16| if host.is_up() { format!("http://localhost:{port}") } else { String::new() };
     let folder =
         format!("{}/{}.etcd", launch.folder.as_deref().unwrap_or(""), or(&config.name, "default")).replace("//", "/");
     let peer_url = format!("http://{}:2380", if is_read { "localhost" } else { host.ssh_address() });
     let quota = or(&config.quota_backend_bytes, "0").parse().ok().filter(|bytes| is_read && *bytes >= 0);
-    let data_dir = earlier(before.map(|member| &member.data_dir)).or(vars.etcd_data.clone());
+    let data_dir = non_empty(before.map(|member| &member.data_dir)).or(vars.etcd_data.clone());
     let data_dir = data_dir.or(config.data_dir.clone()).or(found.launch.data.clone());
-    let mut own = EtcdSetup {
-        service: launch.service.clone().or(wanted.clone()).unwrap_or_default(),
+    EtcdSetup {
+        service: launch.service.as_deref().or(wanted).unwrap_or_default().to_owned(),
         name: vars.etcd_name.clone().unwrap_or(or(&config.name, if is_read { "default" } else { host.name })),
         data_dir: or(&data_dir, if is_read { &folder } else { "" }),
         wal_dir: or(&config.wal_dir, ""),
@@ -131,10 +138,20 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
         listens: or(&config.listen_peer_urls, &local(2380)),
         advertised: or(&config.advertise_client_urls, &local(2379)),
         ..EtcdSetup::default()
-    };
+    }
+}
+
+/// `before` has the outputs of an earlier inspection, since a stopped service may not be found again.
+pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Option<&EarlierEtcdMember>) -> EtcdServer {
+    let wanted = non_empty(before.map(|member| &member.service)).or(vars.etcd_service.clone());
+    let (found, config) = &EtcdConfig::read(host, wanted.as_deref()).await;
+    let launch = if found.launch.error.is_none() { &found.launch } else { &Launch::default() };
+    let is_read = found.error.is_none();
+    let is_static = launch.supervisor.as_deref() == Some("kubelet");
+    let mut own = setup(host, vars, before, wanted.as_deref(), found, config, launch);
     let user = launch.user.clone().unwrap_or(if launch.found.is_some() { "root" } else { "etcd" }.into());
     let store = format!("{}/member", own.data_dir);
-    let certs = [or(&config.cert_file, ""), or(&config.peer_cert_file, "")];
+    let certs = [&config.cert_file, &config.peer_cert_file].map(|file| file.clone().unwrap_or_default());
     let pod = if is_static { launch.pid.map(|pid| pid.to_string()).or(launch.service.clone()) } else { None };
     let pod = pod.unwrap_or_default();
     let args =

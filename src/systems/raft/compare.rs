@@ -208,8 +208,10 @@ fn address_fault(reading: &ServerReading, profile: &ServerProfile, all: &[Server
         Some(format!("it advertises {own}, which only its own host reaches"))
     } else if shares_address(reading, all) {
         Some(format!("it advertises {own}, as another server does"))
+    } else if is_refused {
+        listens.map(|ip| format!("it advertises {own}, and listens only on {ip}"))
     } else {
-        if is_refused { listens.map(|ip| format!("it advertises {own}, and listens only on {ip}")) } else { None }
+        None
     }
 }
 

@@ -32,7 +32,7 @@ impl SharedSetting {
 pub(super) fn differences(servers: &[RiskSubject<'_>], risks: &mut RiskFindings) {
     let mut all: IndexMap<(&str, bool), IndexMap<&str, Vec<&str>>> = IndexMap::new();
     if servers.len() > 1 {
-        for server in servers.iter() {
+        for server in servers {
             let doubt = server.doubt();
             // a setting that was not read looks like its default
             let known = server.compared.iter().filter(|one| one.name == VERSION || doubt.is_none());

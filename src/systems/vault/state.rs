@@ -98,10 +98,11 @@ async fn ask(host: &InspectedHost<'_>, server: &mut VaultServer, all: &[VaultSer
         server.profile.trouble.request = trouble::error(answer);
     }
     // Vault answers every read from its memory, also while no write ends
-    server.own.request = request.map(|answer| match if server.signs.disk_hangs() { None } else { answer.ok() } {
-        Some(HttpAnswer { status: ..400, .. }) => ServingState::Ok,
-        Some(_) => ServingState::Refused,
-        None => ServingState::Hung,
+    server.own.request = request.map(|answer| match answer {
+        _ if server.signs.disk_hangs() => ServingState::Hung,
+        Ok(HttpAnswer { status: ..400, .. }) => ServingState::Ok,
+        Ok(_) => ServingState::Refused,
+        Err(_) => ServingState::Hung,
     });
     server.own.tried = ports;
 }

@@ -45,7 +45,8 @@ fn a_journal_without_an_index_gets_one_and_keeps_its_format() {
 
 #[tokio::test]
 async fn a_row_follows_its_run_through_a_duty_and_an_import() {
-    let (env, other) = (env(), env());
+    let other = env();
+    let env = env();
     env.ends(0, RUN);
     let ended = json(&env, 0, "runs");
     let id = ids(&env, "runs").remove(0);

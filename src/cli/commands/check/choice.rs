@@ -101,10 +101,10 @@ impl<'a> Choice<'a> {
         let chooses = self.common.caller.occasion() == CheckOccasion::Typed
             && self.args.limit.is_none()
             && !self.args.is_of_one();
+        let journal = journal?;
         if !chooses || !self.selector.knows_hosts() {
             return None;
         }
-        let journal = journal?;
         let coverage =
             CheckCoverage::read(journal, &self.args.runbooks, table.inventory(), self.args.scope().params).await;
         coverage.inspect_err(|error| print::failure(error)).ok()

@@ -30,10 +30,7 @@ impl ExportArgs {
 
     /// The runs that the metrics tell of; none if they are not wanted, or cannot be read.
     pub async fn runs(&self, journal: Option<&Journal>) -> Option<(Vec<ListedRun>, Settlements)> {
-        if self.textfile.is_none() {
-            return None;
-        }
-        let journal = journal?;
+        let (Some(_), Some(journal)) = (&self.textfile, journal) else { return None };
         let runs = journal.list(&ListFilter::real_runs()).await.map_err(|error| print::failure(&error)).ok()?;
         let settlements = journal.settlements(&runs, |run| run.inventory.clone()).await;
         Some((runs, settlements.map_err(|error| print::failure(&error)).ok()?))

@@ -348,7 +348,7 @@ impl Terminal<'_> {
     /// Shows a change, queues it for the hooks, and returns its JSON.
     async fn announce(&self, change: SinceLast) -> Value {
         if self.shows_changes() {
-            for line in change.lines.iter() {
+            for line in &change.lines {
                 sayln!("  {line}");
             }
         }

@@ -65,7 +65,8 @@ pub fn cluster(
 ) -> Option<PostgresUnitKeys> {
     let launch = settings.launch;
     let named = server.given.pg_service.clone().unwrap_or_default();
-    let (named, several) = (named.trim_end_matches(".service"), named.is_empty() && !launch.others.is_empty());
+    let several = named.is_empty() && !launch.others.is_empty();
+    let named = named.trim_end_matches(".service");
     let unclear = settings.error.or(several.then(|| "several units start PostgreSQL: set pg_service".into()));
     let passed = unit.options.split(' ').rfind(|word| mentions(word, &["config_file=/", "config-file=/"]));
     unit.file = unit.file.or(passed.and_then(|word| word.rsplit('=').next()).map(Into::into));
