@@ -434,7 +434,11 @@ fn mistakes_are_named() {
             );
         }
     }
-    for (text, words) in [("hook: {}\n", "misspelt"), ("hooks: { it: [\n", "not valid YAML")] {
+    for (text, words) in [
+        ("hook: {}\n", "misspelt"),
+        ("hooks: { it: [\n", "not valid YAML"),
+        ("hooks:\n  it: @pause\n", "not valid YAML"),
+    ] {
         site.settings(text);
         site.ends(3, "run web/recover -i inventory.yaml").is(3, words);
     }
