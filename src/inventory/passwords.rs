@@ -65,7 +65,7 @@ pub(super) enum Secrecy {
     None,
     /// By its name.
     Likely,
-    /// One of Ansible's passwords.
+    /// One of Ansible's passwords, or made by Jinja of a text that is named like one.
     Password,
 }
 
@@ -77,7 +77,13 @@ fn references(text: &str) -> impl Iterator<Item = &str> {
         Regex::new(&format!(r"{of_a_host}|{skipped}|(\w+)")).expect("a valid pattern")
     });
     let expressions = text.split("{{").skip(1).filter_map(|rest| rest.split("}}").next());
-    let found = expressions.flat_map(|expression| NAME.captures_iter(expression));
+    let statements = text.split("{%").skip(1).filter_map(|rest| rest.split("%}").next());
+    let sources = statements.filter_map(|statement| match statement.trim_matches(['-', '+', ' ']).split_once(' ')? {
+        ("set", rest) => Some(rest.split_once('=')?.1),
+        ("for", rest) => Some(rest.split_once(" in ")?.1),
+        _ => None,
+    });
+    let found = expressions.chain(sources).flat_map(|expression| NAME.captures_iter(expression));
     found.filter_map(|found| Some(found.get(1).or(found.get(2))?.as_str()))
 }
 

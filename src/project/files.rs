@@ -286,9 +286,14 @@ pub(super) fn find_part(from: &Path, name: &Sp<String>, diags: &Diagnostics) -> 
         None
     };
     if found.is_none() {
-        diags
-            .error("include", name.span, format!("no part `{}`", name.value))
-            .help("the part `web/drain` is drain.part.yaml in runbooks/web or runbooks/web/parts; to run another runbook, write `use`");
+        let area = name.value.split('/').next().unwrap_or_default();
+        let parts = Path::new(built_in::ROOT).join("runbooks").join(area).join(PARTS);
+        let help = if built_in::files().iter().any(|file| file.starts_with(&parts)) {
+            "`refloat help raft` lists the built-in parts that you may include. If an upgrade has removed this one, the changelog names what replaces it"
+        } else {
+            "the part `web/drain` is drain.part.yaml in runbooks/web or runbooks/web/parts; to run another runbook, write `use`"
+        };
+        diags.error("include", name.span, format!("no part `{}`", name.value)).help(help);
     }
     found
 }

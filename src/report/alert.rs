@@ -36,7 +36,7 @@ pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: TerminalStyle)
 
 /// The alerts that lack a runbook, and the runbooks that no longer fit theirs.
 pub fn coverage_text(coverage: &AlertCoverage, look: TerminalStyle) -> String {
-    let AlertCoverage { alerts, without_runbook, misfits } = coverage;
+    let AlertCoverage { alerts, without_runbook, misfits, unread } = coverage;
     let mut lines = Vec::new();
     if !without_runbook.is_empty() {
         lines.push(look.paint(BOLD, "Alerts without a runbook:"));
@@ -45,10 +45,19 @@ pub fn coverage_text(coverage: &AlertCoverage, look: TerminalStyle) -> String {
     for misfit in misfits {
         lines.push(look.marked(StatusMark::Bad, &escape(&format!("{}: {}", misfit.runbook, misfit.reason))));
     }
+    for alert in unread {
+        let doubt = format!("refloat cannot read the query of `{alert}`, so its labels are not checked");
+        lines.push(look.marked(StatusMark::Doubt, &escape(&doubt)));
+    }
     let covered = alerts - without_runbook.len();
     let all = count(*alerts, "alert");
-    let verdict =
-        if misfits.is_empty() { "Every runbook fits its rules." } else { "Some runbooks do not fit their rules." };
+    let verdict = if !misfits.is_empty() {
+        "Some runbooks do not fit their rules."
+    } else if unread.is_empty() {
+        "Every runbook fits its rules."
+    } else {
+        "Every runbook fits the other rules."
+    };
     lines.push(format!("{covered} of {all} with a runbook. {verdict}"));
     wrap_lines(&(lines.join("\n") + "\n"), look.width)
 }

@@ -99,6 +99,8 @@ pub struct AlertCoverage {
     pub alerts: usize,
     pub without_runbook: Vec<String>,
     pub misfits: Vec<AlertMisfit>,
+    /// The alerts with a runbook whose query cannot be read. Their labels are not checked.
+    pub unread: Vec<String>,
 }
 
 /// A runbook that names an alert or a label that the rules do not have.

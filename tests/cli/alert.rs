@@ -290,6 +290,19 @@ groups:
 ";
 
 #[test]
+fn a_query_that_cannot_be_read_is_named() {
+    let env = TestEnv::with_runbook("");
+    env.write(
+        "runbooks/a/b.yaml",
+        "runbook: a/b\nrisk: read-only\nalert: Loud\nsteps: [ { id: a, note: It is loud. } ]\n",
+    );
+    let rule = r#"{ alert: Loud, expr: 'sum by (job) (rate({app="a"} |= "error" [5m])) > 1' }"#;
+    env.write("rules.yml", &format!("groups: [ {{ name: logs, rules: [ {rule} ] }} ]\n"));
+    let said = env.ends(0, "alert --rules rules.yml").out;
+    assert!(said.contains("cannot read the query of `Loud`") && said.contains("fits the other rules"), "{said}");
+}
+
+#[test]
 fn rules_are_compared_with_runbooks() {
     let env = env(&["SEE(a)"]);
     let compare = |code, rules: &str| {

@@ -104,8 +104,8 @@ fn nothing_of_a_part_is_dropped_silently() {
     };
     let other = [("runbooks/doc/other.part.yaml", "part: doc/other\nparams: { out: { type: secret } }\n")];
     refused("doc/other", &other, "two parts declare `out`");
-    let own = [("runbooks/consul/access.part.yaml", "part: consul/access\n")];
-    refused("consul/recovery, consul/access", &own, "two files are the part");
+    let own = [("runbooks/raft/pods.part.yaml", "part: raft/pods\n")];
+    refused("raft/copies, raft/pods", &own, "two files are the part");
 
     let write = |id: &str| format!("  - {{ id: {id}, hosts: a-1, file: {{ path: /x, template: x.hbs }} }}\n");
     let env = project(&format!("{RUNBOOK}{}", write("outer")));

@@ -38,8 +38,8 @@ pub struct AlertingRules {
 struct Rule {
     /// Its name, and the labels that it sets. A value may be a template.
     labels: AlertLabels,
-    /// The labels that its expression can give.
-    kept: Kept,
+    /// The labels that its query can give, if that can be read.
+    kept: Option<Kept>,
 }
 
 impl AlertingRules {
@@ -98,7 +98,10 @@ impl AlertingRules {
             })
         });
         let without_runbook = bare.into_iter().map(str::to_owned).collect();
-        AlertCoverage { alerts: names.len(), without_runbook, misfits: misfits.collect() }
+        let unread: IndexSet<&str> =
+            self.rules.iter().filter(|rule| rule.kept.is_none() && is_covered(rule)).map(Rule::name).collect();
+        let unread = unread.into_iter().map(str::to_owned).collect();
+        AlertCoverage { alerts: names.len(), without_runbook, misfits: misfits.collect(), unread }
     }
 
     /// Why a runbook cannot serve one of its alerts, each time with the label.
@@ -137,7 +140,8 @@ impl AlertingRules {
         // `{{ $labels.NAME }}` passes a label of the query on
         let passed = |value: &'a String| value.strip_prefix("{{")?.strip_suffix("}}")?.trim().strip_prefix("$labels.");
         let own = rule.labels.get(label).map_or(Some(label), |value| passed(value).filter(|name| !name.contains(' ')));
-        self.external.contains(label) || own.is_none_or(|name| rule.kept.may_have(name))
+        self.external.contains(label)
+            || own.is_none_or(|name| rule.kept.as_ref().is_none_or(|kept| kept.may_have(name)))
     }
 }
 

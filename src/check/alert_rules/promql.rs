@@ -1,4 +1,4 @@
-//! Works out which labels the result of a query can have. Whatever it cannot read may have any label.
+//! Works out which labels the result of a query can have.
 
 use std::collections::BTreeSet;
 
@@ -55,13 +55,14 @@ impl Kept {
     }
 }
 
-pub(super) fn kept(query: &str) -> Kept {
+/// `None` if the query cannot be read.
+pub(super) fn kept(query: &str) -> Option<Kept> {
     if query.split_whitespace().count() + query.matches(['(', '[', '+', '-', '*', '/', '%', '^', '<', '>', '=']).count()
         > MAX_SIGNS
     {
-        return ANY;
+        return None;
     }
-    parser::parse(query).map_or(ANY, |query| of(&query))
+    parser::parse(query).ok().map(|query| of(&query))
 }
 
 fn of(query: &Expr) -> Kept {
@@ -177,7 +178,8 @@ mod tests {
             ("sum(x", "instance job pod"),
             (&format!("{}sum(x){}", "(".repeat(5_000), ")".repeat(5_000)), "instance job pod"),
         ] {
-            let found = ["instance", "job", "pod"].into_iter().filter(|label| kept(query).may_have(label));
+            let found =
+                ["instance", "job", "pod"].into_iter().filter(|label| kept(query).unwrap_or(ANY).may_have(label));
             assert_eq!(found.collect::<Vec<_>>().join(" "), labels, "{query:.80}");
         }
     }

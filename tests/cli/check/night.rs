@@ -272,12 +272,15 @@ fn junit_has_a_case_for_each_step_and_host_and_a_broken_text_is_one_too() {
     assert_eq!(said.code, Some(3), "{said:?}");
     let xml = fs::read_to_string(env.path("out.xml")).expect("JUnit");
     // another program's parser
-    let parse = "import sys, xml.etree.ElementTree as e\nfor s in e.parse(sys.argv[1]).getroot():\n  print(s.get('name'), s.get('tests'), s.get('failures'))\n  for c in s:\n    print(' ', c.get('name'), [(x.tag, x.get('message')) for x in c])";
+    let parse = "import sys, xml.etree.ElementTree as e\nfor s in e.parse(sys.argv[1]).getroot():\n  print(s.get('name'), s.get('tests'), s.get('failures'), s.get('errors'))\n  for c in s:\n    print(' ', c.get('name'), [(x.tag, x.get('message')) for x in c])";
     let python = Command::new("python3").args(["-c", parse]).arg(env.path("out.xml")).output().expect("python3");
     let read = String::from_utf8_lossy(&python.stdout).into_owned();
     assert!(python.status.success(), "{xml}\n{}", String::from_utf8_lossy(&python.stderr));
-    assert!(read.contains("test/talk 2 1\n  outage on a []\n  flag on a [('failure', 'no \"flag\" <here> ("), "{read}");
-    assert!(read.contains("test/wrong 1 1\n  text [('error', "), "{read}");
+    assert!(
+        read.contains("test/talk 2 1 0\n  outage on a []\n  flag on a [('failure', 'no \"flag\" <here> ("),
+        "{read}"
+    );
+    assert!(read.contains("test/wrong 1 0 1\n  text [('error', "), "{read}");
     let metrics = crate::support::without_inventory(&fs::read_to_string(env.path("out.prom")).expect("metrics"));
     assert!(metrics.contains("refloat_check_ready{runbook=\"test/wrong\"} 0\n"), "{metrics}");
     let said = env.refloat(&["check", "-i", "inventory.yaml", "book.yaml", "--textfile", "no/such/folder/x.prom"]);

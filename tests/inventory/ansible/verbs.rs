@@ -82,6 +82,30 @@ fn a_value_that_cannot_be_used_is_named_when_a_runbook_declares_it() {
 }
 
 #[test]
+fn what_jinja_makes_of_a_named_password_is_a_secret() {
+    let tree = Tree::new(
+        r#"@@ hosts
+here ansible_connection=local db_password=hunter2-a
+@@ group_vars/all
+users: [ { name: ann, password: hunter2-b } ]
+use_token: true
+raw: hunter2-c
+ansible_become_password: "{% set it = raw %}{{ it }}"
+a: "x{{ db_password | upper }}"
+b: "{{ ['here'] | map('extract', hostvars, 'db_password') | join }}"
+c: "{% for user in users %}{{ user.name }}:{{ user.password }}{% endfor %}"
+open: "{{ users[0].name }} {{ use_token }}"
+"#,
+    );
+    for var in ["a", "b", "c", "raw"] {
+        runbook(&tree, "here", &format!("{var}: {{ type: string }}"), "id");
+        has(&tree.run(3, "plan t/r -i hosts"), &["contains a password"]);
+    }
+    runbook(&tree, "here", "open: { type: string }, c: { type: secret }", "echo {{vars.open}}");
+    has(&tree.run(0, "plan t/r -i hosts"), &["ann True"]);
+}
+
+#[test]
 fn an_encrypted_file_is_named_when_a_value_may_be_in_it() {
     let tree =
         Tree::new("@@ hosts\na p=1 q='{{ r | default(1) }}'\n@@ group_vars/all/vault\n$ANSIBLE_VAULT;1.1;AES256\n61");

@@ -2,12 +2,14 @@
 
 Some pieces run every night, and the others take turns. Each replaces its line in tests/nightly.tsv, and keeps its output in
 target/nightly. The seed is the date, or REFLOAT_SEED. REFLOAT_BIN names an optimized refloat that is built already.
-With CONTINUE=1, the last night goes on with the pieces and the drills that have not passed.
+With CONTINUE=1, the last command with the same arguments goes on with the pieces and the drills that have not passed.
+A piece that failed keeps its seed until it passes.
 """
 
 import argparse
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -16,6 +18,7 @@ from dataclasses import asdict, dataclass, field
 from datetime import UTC, datetime
 from hashlib import sha256
 from pathlib import Path
+from shlex import quote
 
 import lanes
 import results
@@ -34,9 +37,24 @@ MINUTES = 135
 class Night:
     """What CONTINUE=1 goes on from."""
 
+    # It has this record, and the state of the drills.
+    folder: str
     seed: str
     seconds: float = 0
     passed: list[str] = field(default_factory=list)
+
+
+def open_night(args: argparse.Namespace) -> Night:
+    """Each choice of pieces has a folder, so trying one piece does not end the night that waits for it."""
+    choice = " ".join([*args.names, *["--all"] * args.all, *["--stale"] * args.stale])
+    folder = FOLDER / ("night" + (f"-{sha256(choice.encode()).hexdigest()[:8]}" if choice else ""))
+    if os.environ.get("CONTINUE") == "1" and (folder / "night.json").exists():
+        return Night(**json.loads((folder / "night.json").read_text()))
+    if not args.list:
+        # The drills must not take an earlier night's results for their own.
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.mkdir(parents=True)
+    return Night(str(folder), os.environ.get("REFLOAT_SEED") or f"{datetime.now(UTC):%Y%m%d}")
 
 
 def output(*command: str) -> str:
@@ -76,28 +94,31 @@ def run(turns: list[schedule.Turn], night: Night, limit: float, sources: dict[st
     began = time.monotonic() - night.seconds
     commit = current_commit()
     failed: list[str] = []
+    seeds = {piece: last.seed for piece, last in results.read(RESULTS).items() if not last.passed}
 
     def save() -> None:
         night.seconds = time.monotonic() - began
-        (FOLDER / "night.json").write_text(json.dumps(asdict(night)))
+        Path(night.folder, "night.json").write_text(json.dumps(asdict(night)))
 
     def start(turn: schedule.Turn) -> subprocess.Popen[bytes]:
         log = FOLDER / f"{turn.piece.name}.log"
         if turn.piece.labs is None:
             print(f"{turn.piece.name} has the machine to itself. Follow it in {log}", flush=True)
         with log.open("wb") as file:
-            command = ["bash", "-euo", "pipefail", "-c", f"{variables}\n{turn.piece.command}"]
+            script = f"export REFLOAT_SEED={quote(seeds.get(turn.piece.name, night.seed))}\n{variables}\n{turn.piece.command}"
+            command = ["bash", "-euo", "pipefail", "-c", script]
             return subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=file, stderr=file, start_new_session=True)
 
     def record(job: lanes.Job) -> None:
         name = job.turn.piece.name
-        verdict = "ok" if job.process.returncode == 0 else "FAILED"
-        result = Result(name, verdict, job.seconds, f"{datetime.now(UTC):%Y-%m-%dT%H:%M}", commit, night.seed, sources[name])
+        verdict = "ok" if job.passed else "FAILED"
+        seed = seeds.get(name, night.seed)
+        result = Result(name, verdict, job.seconds, f"{datetime.now(UTC):%Y-%m-%dT%H:%M}", commit, seed, sources[name])
         kept = {piece: last for piece, last in results.read(RESULTS).items() if piece in sources}
         results.write(RESULTS, {**kept, name: result})
         (night.passed if result.passed else failed).append(name)
         save()
-        print(f"{minutes(night.seconds):>7}  {verdict:6} {job.seconds:5} s  {name}", flush=True)
+        print(f"{minutes(night.seconds):>7}  {verdict:6} {job.seconds:5} s  {name}{' hung' * job.hung}", flush=True)
 
     try:
         variables = prepare([turn.piece for turn in turns])
@@ -133,24 +154,21 @@ def main() -> int:
     args = arguments()
     pieces = all_pieces()
     sources = {piece.name: digest_of_sources(piece) for piece in pieces}
-    night = Night(os.environ.get("REFLOAT_SEED") or f"{datetime.now(UTC):%Y%m%d}")
-    if os.environ.get("CONTINUE") and (FOLDER / "night.json").exists():
-        night = Night(**json.loads((FOLDER / "night.json").read_text()))
+    if os.geteuid() != 0 and not args.list:
+        raise SystemExit("The nightly tests need root: their labs have users, systemd and containers of their own.")
+    night = open_night(args)
     turns = [turn for turn in choose(args, pieces, sources) if turn.piece.name not in night.passed]
     if args.list:
         for turn in turns:
             print(turn.piece.name, "if there is time" if turn.is_optional else "required", turn.piece.command, sep="\t")
         return 0
-    if os.geteuid() != 0:
-        raise SystemExit("The nightly tests need root: their labs have users, systemd and containers of their own.")
 
     # make hands these on, and the scripts would do less or something else
     for name in ["ONLY", "BOOKS", "DRILL", "DRILLS", "FIXED", "JOBS", "LAB", "MARKDOWN", "VARIANT"]:
         os.environ.pop(name, None)
     os.environ["PATH"] += f":{os.environ.get('CARGO_HOME', Path.home() / '.cargo')}/bin"
-    os.environ.update(REFLOAT_SEED=night.seed, REFLOAT_NIGHT=str(FOLDER))
+    os.environ["REFLOAT_NIGHT"] = night.folder
     os.environ.setdefault("REFLOAT_REQUIRE", "all")
-    FOLDER.mkdir(parents=True, exist_ok=True)
     for number in [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]:
         signal.signal(number, signal.default_int_handler)
     optional = sum(turn.is_optional for turn in turns)
@@ -162,8 +180,9 @@ def main() -> int:
         return 130
     except subprocess.CalledProcessError as error:
         raise SystemExit(f"`{' '.join(error.cmd)}` failed, so no piece has run.") from None
-    left = sum(turn.piece.name not in night.passed + failed for turn in turns)
-    print(f"{len(night.passed)} pieces passed and {len(failed)} failed, in {minutes(night.seconds)}. {left} wait for another night.")
+    print(f"{len(night.passed)} pieces passed and {len(failed)} failed, in {minutes(night.seconds)}.")
+    if left := [turn.piece.name for turn in turns if turn.piece.name not in night.passed + failed]:
+        print(f"{len(left)} wait for another night. The stalest is {left[0]}.")
     for name in failed:
         print(f"FAILED {FOLDER / name}.log")
     if failed:

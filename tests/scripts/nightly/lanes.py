@@ -20,8 +20,10 @@ MOST_RUNNABLE = 2 * CORES
 TICK = 0.2
 # The looks at the load that count, and those after a start in which the new piece shows its load.
 WINDOW, SETTLING = 25, 15
-# A piece that shares the machine hangs if it takes longer.
+# A piece hangs if it takes longer, or twice as long if it has the machine to itself.
 MOST_SECONDS = 3600
+# After an interrupt, it has this long to take its labs down.
+SECONDS_TO_END = 120
 
 
 @dataclass
@@ -29,15 +31,30 @@ class Job:
     turn: Turn
     process: subprocess.Popen[bytes]
     began: float
+    hung: bool = False
 
     @property
     def seconds(self) -> int:
         return round(time.monotonic() - self.began)
 
-    def interrupt(self) -> None:
-        """Does what Ctrl-C does, so that it takes its labs down."""
+    @property
+    def passed(self) -> bool:
+        return self.process.returncode == 0 and not self.hung
+
+    def send(self, number: signal.Signals) -> None:
         with suppress(ProcessLookupError):
-            os.killpg(self.process.pid, signal.SIGINT)
+            os.killpg(self.process.pid, number)
+
+
+def end(jobs: list[Job]) -> None:
+    """Does what Ctrl-C does, and kills what outlasts that."""
+    for job in jobs:
+        job.send(signal.SIGINT)
+    for job in jobs:
+        with suppress(subprocess.TimeoutExpired):
+            job.process.wait(SECONDS_TO_END)
+        job.send(signal.SIGKILL)
+        job.process.wait()
 
 
 def labs_of(turn: Turn) -> int:
@@ -74,10 +91,8 @@ def run(turns: list[Turn], deadline: float, start: Callable[[Turn], subprocess.P
                 if job.process.poll() is not None:
                     jobs.remove(job)
                     ended(job)
-                elif job.turn.piece.labs and job.seconds > MOST_SECONDS:
-                    job.interrupt()
+                elif job.seconds > MOST_SECONDS * (1 if job.turn.piece.labs else 2):
+                    job.hung = True
+                    end([job])
     finally:
-        for job in jobs:
-            job.interrupt()
-        for job in jobs:
-            job.process.wait()
+        end(jobs)

@@ -38,7 +38,7 @@ def all_of(pieces: list[Piece], results: dict[str, Result]) -> list[Turn]:
 def one_night(pieces: list[Piece], results: dict[str, Result], sources: dict[str, str]) -> list[Turn]:
     """What must run, and then the others, stalest first. `sources` has today's digests.
 
-    A piece that failed must run, so no night is green until it is mended.
+    A piece that failed must run, so no night is green until it is mended. So must the stalest, or a long one might never fit.
     """
     required, stale = [], []
     for piece in pieces:
@@ -48,7 +48,7 @@ def one_night(pieces: list[Piece], results: dict[str, Result], sources: dict[str
         elif not last or not piece.sources or last.sources != sources[piece.name]:
             stale.append(piece)
     stale.sort(key=lambda piece: results[piece.name].ended if piece.name in results else "")
-    return all_of(required, results) + [turn_of(piece, results, is_optional=True) for piece in stale]
+    return all_of(required + stale[:1], results) + [turn_of(piece, results, is_optional=True) for piece in stale[1:]]
 
 
 def named(pieces: list[Piece], name: str) -> list[Piece]:

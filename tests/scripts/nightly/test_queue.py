@@ -25,12 +25,12 @@ class Plan(unittest.TestCase):
         pieces += [Piece(name, "", every_night=True) for name in ["short", "long"]] + [Piece("alone", "", every_night=True, labs=None)]
         known = results(("fresh", "ok", 1, 9), ("stale", "ok", 1, 2), ("red", "FAILED", 1, 9))
         known |= results(("short", "ok", 5, 9), ("long", "ok", 900, 9), ("alone", "ok", 1, 9))
-        self.assertEqual(order(schedule.one_night(pieces, known, {})), "alone long red short new? stale? fresh?")
+        self.assertEqual(order(schedule.one_night(pieces, known, {})), "alone long red new short stale? fresh?")
 
     def test_a_test_of_tests_waits_for_its_sources(self):
         pieces = [Piece(name, "", sources=("src",)) for name in ["same", "changed", "red"]]
         known = results(("same", "ok", 1, 1), ("changed", "ok", 1, 9), ("red", "FAILED", 1, 9))
-        self.assertEqual(order(schedule.one_night(pieces, known, {"same": "old", "changed": "new", "red": "old"})), "red changed?")
+        self.assertEqual(order(schedule.one_night(pieces, known, {"same": "old", "changed": "new", "red": "old"})), "red changed")
         self.assertEqual(len(schedule.all_of(pieces, known)), 3)
 
     def test_a_name_stands_for_whole_words(self):
@@ -52,6 +52,13 @@ class Lanes(unittest.TestCase):
         turns = [schedule.Turn(Piece(name, "true"), seconds, name != "must") for name, seconds in [("must", 999), ("big", 999), ("fits", 1)]]
         lanes.run(turns, time.monotonic() + 600, self.start, lambda job: None)
         self.assertEqual(list(self.processes), ["must", "fits"])
+
+    @patch.multiple(lanes, MOST_SECONDS=-1, SECONDS_TO_END=0)
+    def test_a_piece_that_hangs_is_ended_and_has_failed(self):
+        passed = []
+        piece = Piece("deaf", "trap '' INT; exec tail -f /dev/null")
+        lanes.run([schedule.Turn(piece, 1, False)], 0, self.start, lambda job: passed.append(job.passed))
+        self.assertEqual(passed, [False])
 
     def test_a_stop_interrupts_the_pieces_beside_and_reports_none_of_them(self):
         reported = []

@@ -4,14 +4,14 @@
 use std::sync::LazyLock;
 
 use minijinja::syntax::SyntaxConfig;
-use minijinja::value::{Rest, ValueKind};
+use minijinja::value::{Rest, ValueKind, ValueOrKwargs};
 use minijinja::{Environment, Error, ErrorKind, Output, State, UndefinedBehavior, Value, filters, tests};
 use regex::Regex;
 
 use super::objects::{Missing, Names};
 
-/// The work that one text may take, in the engine's own steps.
-const FUEL: u64 = 2_000_000;
+/// The work that one text may take, in the engine's own steps. Making 64 bytes counts as one.
+const FUEL: u64 = 200_000;
 
 /// The environment variables that `lookup` may read. Any other may be a secret, which would be shown and stored.
 const LOGIN: [&str; 3] = ["USER", "LOGNAME", "HOME"];
@@ -44,8 +44,20 @@ pub(super) fn evaluate(text: &str, names: Names) -> Result<Value, Error> {
     // a sign next to the braces trims the text around them
     match inside.filter(|inside| !inside.contains("}}") && inside.trim_matches(['-', '+']) == *inside) {
         Some(expression) => ENGINE.compile_expression(expression)?.eval(names),
-        None => ENGINE.render_str(text, names).map(Value::from),
+        None => ENGINE.render_str(text, names).map(|filled| with_line_ends_of(text, filled).into()),
     }
+}
+
+/// A block tag takes the line end after it. At the end of a text, Ansible puts that back.
+fn with_line_ends_of(text: &str, filled: String) -> String {
+    let line_ends = |text: &str| text.len() - text.trim_end_matches('\n').len();
+    let lost = line_ends(text).saturating_sub(line_ends(&filled));
+    filled + &"\n".repeat(lost)
+}
+
+/// Python writes these with an exponent.
+fn is_extreme(value: &Value) -> bool {
+    !value.is_integer() && f64::try_from(value.clone()).is_ok_and(|n| n != 0.0 && !(1e-4..1e16).contains(&n.abs()))
 }
 
 /// Versions of Ansible differ in how they write anything but a scalar into a text.
@@ -53,8 +65,10 @@ fn insert(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Erro
     let names = Names::of(state);
     match value.kind() {
         _ if Missing::is(value) => return Ok(()),
+        // only an `if` without `else` brings this here
+        ValueKind::Undefined => return Ok(()),
+        ValueKind::Number if is_extreme(value) => return Err(ErrorKind::InvalidOperation.into()),
         ValueKind::String | ValueKind::Number | ValueKind::Bool => {}
-        ValueKind::Undefined => return Err(ErrorKind::UndefinedError.into()),
         ValueKind::None => return Err(names.refuse("refloat does not insert null into a string")),
         ValueKind::Map => return Err(names.refuse("refloat does not insert a map into a string")),
         _ => return Err(names.refuse("refloat does not insert a list into a string")),
@@ -97,11 +111,11 @@ fn add_filters(engine: &mut Environment<'static>) {
         ("unique", Value::from_function(filters::unique)),
         ("upper", Value::from_function(filters::upper)),
     ] {
-        engine.add_filter(name, move |state: &mut State, input: Value, more: Rest<Value>| {
+        engine.add_filter(name, move |state: &mut State, input: Value, more: Rest<ValueOrKwargs>| {
             if Missing::is(&input) {
                 return Ok(input);
             }
-            let result = filter.call(state, &[std::slice::from_ref(&input), &more].concat())?;
+            let result = filter.call(state, &[std::slice::from_ref(&input), &more.into_values()].concat())?;
             Names::of(state).resolver.note_derived(&input, &result);
             Ok::<_, Error>(result)
         });
@@ -109,8 +123,8 @@ fn add_filters(engine: &mut Environment<'static>) {
 }
 
 fn add_tests(engine: &mut Environment<'static>) {
-    engine.add_test("defined", |value: &Value| !Missing::excuse(value));
-    engine.add_test("undefined", Missing::excuse);
+    engine.add_test("defined", |value: &Value| !Missing::is_undefined(value));
+    engine.add_test("undefined", Missing::is_undefined);
     engine.add_test("none", tests::is_none);
     engine.add_test("string", tests::is_string);
     engine.add_test("mapping", tests::is_mapping);
@@ -124,10 +138,10 @@ fn add_tests(engine: &mut Environment<'static>) {
 }
 
 fn default(value: Value, fallback: Value, also_if_false: Option<Value>) -> Value {
-    if Missing::excuse(&value) || (also_if_false.is_some_and(|flag| flag.is_true()) && !value.is_true()) {
+    if Missing::is_undefined(&value) || (also_if_false.is_some_and(|flag| flag.is_true()) && !value.is_true()) {
         return fallback;
     }
-    Missing::excuse(&fallback);
+    Missing::discard(&fallback);
     value
 }
 
@@ -135,7 +149,9 @@ fn ternary(condition: &Value, yes: Value, no: Value) -> Result<Value, Error> {
     if condition.is_undefined() {
         return Err(ErrorKind::UndefinedError.into());
     }
-    Ok(if condition.is_true() { yes } else { no })
+    let (chosen, other) = if condition.is_true() { (yes, no) } else { (no, yes) };
+    Missing::discard(&other);
+    Ok(chosen)
 }
 
 /// Ansible's `bool`. What it takes for false without knowing the word is an error here.
@@ -156,9 +172,13 @@ fn extract(key: &Value, container: &Value, more: Option<Value>) -> Result<Value,
     keys.iter().try_fold(container.get_item(key)?, |found, key| found.get_item(key))
 }
 
-pub(super) fn lookup(state: &State, plugin: &str, name: &str) -> Result<String, Error> {
-    if !matches!(plugin, "env" | "ansible.builtin.env") || !LOGIN.contains(&name) {
-        return Err(ErrorKind::InvalidOperation.into());
+pub(super) fn lookup(state: &State, arguments: Rest<ValueOrKwargs>) -> Value {
+    let names = Names::of(state);
+    let arguments = arguments.into_values();
+    match arguments.iter().map(Value::as_str).collect::<Vec<_>>()[..] {
+        [Some("env" | "ansible.builtin.env"), Some(name)] if LOGIN.contains(&name) => {
+            (names.resolver.scope.project.env.var)(name).unwrap_or_default().into()
+        }
+        _ => names.not_evaluated(),
     }
-    Ok((Names::of(state).resolver.scope.project.env.var)(name).unwrap_or_default())
 }

@@ -8,7 +8,7 @@ mod resolver;
 use std::path::Path;
 use std::sync::Arc;
 
-use self::resolver::{Failure, Origin, Resolver, Trace};
+use self::resolver::{Failure, Origin, Resolver, Trace, worst};
 use super::scope::{AnsibleScope, Written};
 use crate::var::{HostVar, InVault};
 use crate::vault::{DecryptionNeed, VaultError};
@@ -60,18 +60,18 @@ pub(super) fn resolve(
 ) -> Result<Resolved, VaultError> {
     let resolver = Resolver { scope: Arc::clone(scope), need, trace: Arc::new(Mutex::new(Trace::new())) };
     let result = resolver.tree(&Origin { host: host.to_owned(), name: String::new(), is_decrypted: false }, tree);
-    let Trace { failure, missing, has_decrypted, secrecy, vault, reads, pieces, .. } =
+    let Trace { failure, gaps, has_decrypted, secrecy, vault, reads, pieces, .. } =
         std::mem::replace(&mut *resolver.trace.lock(), Trace::new());
     let not_evaluated = || Sp::new(NOT_EVALUATED.to_owned(), tree.span);
-    let value = match (failure, missing.into_iter().next(), result) {
+    let value = match (failure, worst(gaps), result) {
         (Some(Failure::Vault(error)), ..) => return Err(error),
         (None, None, Ok(mut value)) => {
             escape(&mut value).map(|()| if value == **tree { Arc::clone(tree) } else { Arc::new(value) })
         }
         // the reason may quote decrypted text
         _ if has_decrypted => Err(not_evaluated()),
-        (Some(Failure::Unsupported(why)), ..) => Err(why),
-        (None, Some(name), _) => Err(name.map(|name| format!("`{name}` is not set in the inventory"))),
+        (Some(Failure::TooLarge(span)), ..) => Err(Sp::new(TOO_LARGE.to_owned(), span)),
+        (None, Some(gap), _) => Err(gap.why),
         (None, None, Err(_)) => Err(not_evaluated()),
     };
     Ok(Resolved { var: HostVar { written: Arc::clone(tree), value, vault, secrecy }, reads, pieces })

@@ -5,14 +5,14 @@ use std::fmt;
 use std::sync::Arc;
 
 use minijinja::value::{Enumerator, Object, ObjectRepr};
-use minijinja::{Error, ErrorKind, State, Value};
+use minijinja::{Error, State, Value};
 
 use super::engine;
-use super::resolver::{Origin, Resolver};
+use super::resolver::{Gap, Origin, Resolver};
 use crate::ansible::data::{ALL, UNGROUPED};
 use crate::ansible::scope::name_in_plays;
 use refloat_base::span::Span;
-use refloat_text::{Node, Sp, Tree};
+use refloat_text::{Node, Tree};
 
 /// A name that no expression can spell, by which a filter finds the [`Names`].
 const OWN_NAME: &str = " names";
@@ -34,8 +34,8 @@ impl Names {
         self.resolver.refuse(why, self.span)
     }
 
-    fn not_evaluated(&self) -> Value {
-        self.refuse(super::NOT_EVALUATED).into()
+    pub(super) fn not_evaluated(&self) -> Value {
+        self.resolver.unknown(super::NOT_EVALUATED, self.span)
     }
 
     /// The names that Ansible itself gives a value.
@@ -111,8 +111,12 @@ impl Object for Groups {
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
         let group = key.as_str()?;
         let data = &self.0.resolver.scope.data;
-        if !data.groups.contains_key(group) || [ALL, UNGROUPED].contains(&group) {
+        if [ALL, UNGROUPED].contains(&group) {
             return Some(self.0.not_evaluated());
+        }
+        // it is not undefined, since a play may add it
+        if !data.groups.contains_key(group) {
+            return Some(self.0.resolver.unknown(&format!("the inventory has no group `{group}`"), self.0.span));
         }
         Some(data.hosts_of(group).into_iter().map(Value::from).collect())
     }
@@ -163,15 +167,15 @@ impl Object for Container {
     }
 }
 
-/// A name without a value.
+/// Stands for a value that is not set, or that refloat cannot know.
 ///
 /// The engine's own undefined value either has no fields, or passes for an empty text. Ansible's has fields, as in
-/// `a.b | default(1)`, and fails in any other use. So this one stays on the resolver's list until `default` or `defined`
-/// takes it off, and a text that leaves one there has no value.
+/// `a.b | default(1)`, and fails in any other use. So the gap of this one stays on the resolver's list until a filter or a
+/// test takes it off, and a text that leaves one there has no value.
 #[derive(Debug)]
 pub(super) struct Missing {
     pub(super) resolver: Resolver,
-    pub(super) name: Sp<String>,
+    pub(super) gap: Gap,
 }
 
 impl Missing {
@@ -179,14 +183,19 @@ impl Missing {
         value.downcast_object_ref::<Self>().is_some()
     }
 
-    /// Returns whether the value is undefined, and lets that be.
-    pub(super) fn excuse(value: &Value) -> bool {
-        match value.downcast_object_ref::<Self>() {
-            Some(missing) => {
-                missing.resolver.excuse(&missing.name);
-                true
-            }
-            None => value.is_undefined(),
+    /// Whether a value is surely undefined. Asking that is no use of it.
+    pub(super) fn is_undefined(value: &Value) -> bool {
+        let Some(missing) = value.downcast_object_ref::<Self>() else { return value.is_undefined() };
+        if missing.gap.is_unset {
+            missing.resolver.excuse(&missing.gap);
+        }
+        missing.gap.is_unset
+    }
+
+    /// For an argument that is not chosen, such as `omit` in `port | default(omit)`.
+    pub(super) fn discard(value: &Value) {
+        if let Some(missing) = value.downcast_object_ref::<Self>() {
+            missing.resolver.excuse(&missing.gap);
         }
     }
 }
@@ -201,8 +210,8 @@ impl Object for Missing {
     }
 
     /// It is a function of Ansible, such as `query`.
-    fn call(self: &Arc<Self>, _: &mut State<'_, '_>, _: &[Value]) -> Result<Value, Error> {
-        self.resolver.refuse(super::NOT_EVALUATED, self.name.span);
-        Err(ErrorKind::UnknownFunction.into())
+    fn call(self: &Arc<Self>, state: &mut State<'_, '_>, _: &[Value]) -> Result<Value, Error> {
+        self.resolver.excuse(&self.gap);
+        Ok(Names::of(state).not_evaluated())
     }
 }

@@ -7,7 +7,7 @@ use minijinja::value::ValueKind;
 use minijinja::{Error, ErrorKind, Value};
 
 use super::objects::{Container, Missing, Names};
-use super::{NOT_EVALUATED, REDACTED, TOO_LARGE, engine, in_vault, set_elsewhere};
+use super::{NOT_EVALUATED, REDACTED, engine, in_vault, set_elsewhere};
 use crate::ansible::scope::{AnsibleScope, Written, is_map, name_in_plays};
 use crate::passwords::Secrecy;
 use crate::var::InVault;
@@ -17,17 +17,30 @@ use refloat_base::sync::Mutex;
 use refloat_text::yaml11::{UNSAFE, VAULT};
 use refloat_text::{Literal, MAX_BYTES, MAX_DEPTH, Node, Scalar, Sp, Tree};
 
+/// Ends all work on a value.
 pub(super) enum Failure {
-    Unsupported(Sp<String>),
+    TooLarge(Span),
     Vault(VaultError),
+}
+
+/// Why a part of an expression has no value. See [`Missing`].
+#[derive(Clone, Debug)]
+pub(super) struct Gap {
+    pub(super) why: Sp<String>,
+    /// Whether Ansible has no value either, so that a `default` applies.
+    pub(super) is_unset: bool,
+}
+
+/// The gap that explains the others. A `default` cannot close it, unless it can close all.
+pub(super) fn worst(gaps: Vec<Gap>) -> Option<Gap> {
+    gaps.into_iter().min_by_key(|gap| gap.is_unset)
 }
 
 /// What has been read for a value.
 pub(super) struct Trace {
-    /// The first failure. It is kept here since the engine may drop an error, as when it compares.
+    /// These two are kept here since the engine may drop an error, as when it compares.
     pub(super) failure: Option<Failure>,
-    /// See [`Missing`].
-    pub(super) missing: Vec<Sp<String>>,
+    pub(super) gaps: Vec<Gap>,
     pub(super) secrecy: Secrecy,
     pub(super) vault: InVault,
     pub(super) reads: Option<Vec<(String, Written)>>,
@@ -46,7 +59,7 @@ impl Trace {
     pub(super) fn new() -> Self {
         Self {
             failure: None,
-            missing: Vec::new(),
+            gaps: Vec::new(),
             secrecy: Secrecy::None,
             vault: InVault::No,
             reads: Some(Vec::new()),
@@ -114,14 +127,23 @@ impl Resolver {
 
     /// A written value for the engine.
     pub(super) fn value(&self, origin: &Origin, tree: &Tree) -> Value {
-        let value = self.within_limits(tree, || self.read(origin, tree)).unwrap_or_else(Value::from);
-        let is_decrypted = origin.is_decrypted || tree.get(VAULT).is_some();
-        if is_decrypted && matches!(value.kind(), ValueKind::String | ValueKind::Number) {
-            let mut trace = self.trace.lock();
-            trace.add_piece(value.to_string());
-            trace.has_new_piece = true;
+        let value = self.apart(tree.span, || self.within_limits(tree, || self.read(origin, tree)));
+        if origin.is_decrypted || tree.get(VAULT).is_some() {
+            self.note_secret(&value);
         }
         value
+    }
+
+    /// Turns all that goes wrong in `work` into one missing value, so that the text which reads it may have a `default`.
+    fn apart(&self, span: Span, work: impl FnOnce() -> Result<Value, Error>) -> Value {
+        let earlier = std::mem::take(&mut self.trace.lock().gaps);
+        let result = work();
+        let gaps = std::mem::replace(&mut self.trace.lock().gaps, earlier);
+        match (result, worst(gaps)) {
+            (_, Some(gap)) => self.missing(gap),
+            (Ok(value), None) => value,
+            (Err(_), None) => self.unknown(NOT_EVALUATED, span),
+        }
     }
 
     fn within_limits<T>(&self, tree: &Tree, read: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
@@ -133,7 +155,7 @@ impl Resolver {
             trace.failure.is_some() || trace.depth > MAX_DEPTH || trace.size > MAX_BYTES
         };
         if is_over {
-            return Err(self.refuse(TOO_LARGE, tree.span));
+            return Err(self.fail(Failure::TooLarge(tree.span)));
         }
         if tree.entries().iter().map(|(key, _)| key.as_str()).chain(text).any(|text| text.contains(REDACTED)) {
             let why = format!("Ansible has masked it with `{REDACTED}`; let `ansible-inventory` write with `--output`");
@@ -175,20 +197,16 @@ impl Resolver {
         self.scope.decrypt(text, need).map(Value::from).map_err(|error| self.fail(Failure::Vault(error)))
     }
 
-    /// A text that needs a missing name is missing itself, so the text that reads it may have a `default`.
     fn evaluate(&self, host: &str, text: &str, span: Span) -> Result<Value, Error> {
-        let earlier = std::mem::take(&mut self.trace.lock().missing);
-        let result = engine::evaluate(text, Names { resolver: self.clone(), host: host.to_owned(), span });
-        let missing = std::mem::replace(&mut self.trace.lock().missing, earlier).into_iter().next();
-        match (result, missing) {
-            (Err(error), _) if matches!(error.kind(), ErrorKind::UnknownFilter | ErrorKind::UnknownTest) => {
-                Err(self.refuse(&format!("{NOT_EVALUATED}: {}", error.detail().unwrap_or_default()), span))
+        engine::evaluate(text, Names { resolver: self.clone(), host: host.to_owned(), span }).map_err(|error| {
+            match error.kind() {
+                ErrorKind::UnknownFilter | ErrorKind::UnknownTest => {
+                    self.refuse(&format!("{NOT_EVALUATED}: {}", error.detail().unwrap_or_default()), span)
+                }
+                ErrorKind::OutOfFuel => self.fail(Failure::TooLarge(span)),
+                _ => error,
             }
-            (Err(error), _) if error.kind() == ErrorKind::OutOfFuel => Err(self.refuse(TOO_LARGE, span)),
-            (_, Some(name)) => Ok(self.missing(name)),
-            (Err(_), None) => Err(self.refuse(NOT_EVALUATED, span)),
-            (Ok(value), None) => Ok(value),
-        }
+        })
     }
 
     /// The result of a text. A number keeps the spelling that it has among `numbers`.
@@ -225,7 +243,7 @@ impl Resolver {
         };
         self.note_read(name, &written);
         if let Some(file) = &written.rival {
-            return self.refuse(&set_elsewhere(name, file), span).into();
+            return self.unknown(&set_elsewhere(name, file), span);
         }
         let origin = Origin { host: host.to_owned(), name: name.to_owned(), is_decrypted: written.is_decrypted };
         match &written.tree {
@@ -236,12 +254,17 @@ impl Resolver {
 
     /// A var or an entry of a map, whose name may make it a secret.
     pub(super) fn entry(&self, origin: &Origin, key: &str, tree: Option<&Tree>, span: Span) -> Value {
-        let Some(tree) = tree else { return self.missing(Sp::new(format!("{}.{key}", origin.name), span)) };
-        {
-            let mut trace = self.trace.lock();
-            trace.secrecy = trace.secrecy.max(self.scope.passwords.of_name(key));
+        let Some(tree) = tree else { return self.undefined(&format!("{}.{key}", origin.name), span) };
+        let value = self.value(origin, tree);
+        let mut secrecy = self.scope.passwords.of_name(key);
+        // The name of the var that reads it may give no hint. A number or a switch is no password, whatever its name.
+        if secrecy == Secrecy::Likely && value.as_str().is_some_and(|text| !text.is_empty()) {
+            secrecy = Secrecy::Password;
+            self.note_secret(&value);
         }
-        self.value(origin, tree)
+        let mut trace = self.trace.lock();
+        trace.secrecy = trace.secrecy.max(secrecy);
+        value
     }
 
     /// A var that no layer sets. If Ansible may know it, it is not missing: its `default` would be a guess.
@@ -257,29 +280,39 @@ impl Resolver {
             }
             (name, _) if name.starts_with("ansible_") && !matches!(name, "ansible_port" | "ansible_user") => {
                 let why = format!("`{name}` is not set in the inventory, and refloat does not gather Ansible's facts");
-                self.refuse(&why, span).into()
+                self.unknown(&why, span)
             }
             (_, Some(file)) => {
-                self.refuse(&format!("`{name}` may be in a file that is encrypted with Ansible Vault"), file).into()
+                self.unknown(&format!("`{name}` may be in a file that is encrypted with Ansible Vault"), file)
             }
-            (_, None) => self.missing(Sp::new(name.clone(), span)),
+            (_, None) => self.undefined(name, span),
         }
     }
 
-    fn missing(&self, name: Sp<String>) -> Value {
-        self.trace.lock().missing.push(name.clone());
-        Value::from_object(Missing { resolver: self.clone(), name })
+    fn undefined(&self, name: &str, span: Span) -> Value {
+        self.missing(Gap { why: Sp::new(format!("`{name}` is not set in the inventory"), span), is_unset: true })
     }
 
-    pub(super) fn excuse(&self, name: &Sp<String>) {
+    pub(super) fn unknown(&self, why: &str, span: Span) -> Value {
+        self.missing(Gap { why: Sp::new(why.to_owned(), span), is_unset: false })
+    }
+
+    fn missing(&self, gap: Gap) -> Value {
+        self.trace.lock().gaps.push(gap.clone());
+        Value::from_object(Missing { resolver: self.clone(), gap })
+    }
+
+    pub(super) fn excuse(&self, gap: &Gap) {
         let mut trace = self.trace.lock();
-        if let Some(at) = trace.missing.iter().rposition(|other| other.value == name.value) {
-            trace.missing.remove(at);
+        if let Some(at) = trace.gaps.iter().rposition(|other| other.why.value == gap.why.value) {
+            trace.gaps.remove(at);
         }
     }
 
+    /// The same as [`Self::unknown`], where no value can be returned.
     pub(super) fn refuse(&self, why: &str, span: Span) -> Error {
-        self.fail(Failure::Unsupported(Sp::new(why.to_owned(), span)))
+        self.unknown(why, span);
+        ErrorKind::InvalidOperation.into()
     }
 
     /// Keeps the reason, and returns an error that ends the engine's work.
@@ -296,6 +329,14 @@ impl Resolver {
             && reads.iter().all(|(read, _)| read != name)
         {
             reads.push((name.to_owned(), written.clone()));
+        }
+    }
+
+    fn note_secret(&self, value: &Value) {
+        if matches!(value.kind(), ValueKind::String | ValueKind::Number) {
+            let mut trace = self.trace.lock();
+            trace.add_piece(value.to_string());
+            trace.has_new_piece = true;
         }
     }
 
