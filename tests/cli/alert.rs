@@ -294,7 +294,7 @@ fn a_query_that_cannot_be_read_is_named() {
     let env = TestEnv::with_runbook("");
     env.write(
         "runbooks/a/b.yaml",
-        "runbook: a/b\nrisk: read-only\nalert: Loud\nsteps: [ { id: a, note: It is loud. } ]\n",
+        "runbook: a/b\nrisk: read-only\nalert: { match: { alertname: Loud } }\nsteps: [ { id: a, note: It is loud. } ]\n",
     );
     let rule = r#"{ alert: Loud, expr: 'sum by (job) (rate({app="a"} |= "error" [5m])) > 1' }"#;
     env.write("rules.yml", &format!("groups: [ {{ name: logs, rules: [ {rule} ] }} ]\n"));
@@ -310,7 +310,7 @@ fn rules_are_compared_with_runbooks() {
         let said = env.ends(code, "alert --output json --rules rules.yml");
         serde_json::from_str::<Value>(&said.out).expect("JSON")
     };
-    let fine = json!({ "alerts": 2, "without_runbook": ["Slow"], "misfits": [] });
+    let fine = json!({ "alerts": 2, "without_runbook": ["Slow"], "misfits": [], "unread": [] });
     assert_eq!(compare(0, RULES), fine);
     let object = format!("---\nkind: Namespace\n---\nkind: PrometheusRule\nspec:{}", RULES.replace('\n', "\n  "));
     assert_eq!(compare(0, &format!("\u{feff}{}", object.replace('\n', "\r\n"))), fine);
