@@ -195,6 +195,14 @@ impl FencesOutput {
         }
     }
 
+    /// For a product that admits only servers without data: one to which the survivors give a vote has joined anew.
+    pub fn without_new_voters<D>(self, servers: &[RaftServer<D>]) -> Self {
+        let survivors = servers.iter().filter(|server| in_force(server).is_some());
+        let voters: Vec<_> = survivors.flat_map(|server| &server.log.servers).filter(|member| member.voter).collect();
+        let voting = those(servers, |server| voters.iter().any(|member| server.id.as_ref() == Some(&member.id)));
+        Self { due: self.due.without(&voting), ..self }
+    }
+
     /// Whether a fence can begin: the survivors have a leader that commits, or that leads beside one of the old servers.
     pub fn can_begin<D>(&self, servers: &[RaftServer<D>], advice: &Advice) -> bool {
         let is_led = servers.iter().any(|server| server.leader.is_some() && in_force(server).is_some());

@@ -34,6 +34,12 @@ fn unfenced_voter_is_not_healthy() {
 }
 
 #[test]
+fn a_voter_of_vault_has_joined_anew_and_needs_no_fence() {
+    let found = noted("vault").0.survey();
+    assert_eq!(json!([fences(&found)["run"], fences(&found)["due"]]), json!([RUN, []]));
+}
+
+#[test]
 fn nobody_waits_for_the_vote_of_an_unfenced_server() {
     let waits = |mut recording: Recording| {
         for host in recording.hosts() {

@@ -195,7 +195,7 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
     let may_move = may_act && !moved.is_empty() && are.working.len() >= advice.majority;
 
     let mut causes = RaftFindings::new(&PRODUCT, servers, advice, found);
-    let fences = FencesOutput::of(servers);
+    let fences = FencesOutput::of(servers).without_new_voters(servers);
     causes.keep_away(&fences);
     of_storage(&mut causes);
     of_split(&mut causes);
