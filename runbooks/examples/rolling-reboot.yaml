@@ -48,13 +48,14 @@ steps:
         run_on: haproxy
         run: *ready
         undo: none
-      - id: serves
+      - id: serves             # UP alone may be from before the reboot, while a check is about to time out
         run_on: haproxy
         wait:
           within: 1m
           until:
             command: >-
-              echo "show stat" | socat stdio /run/haproxy/admin.sock | cut -d, -f1,2,18 | grep -Fx web,{{host.name}},UP
+              echo "show stat" | socat stdio /run/haproxy/admin.sock | cut -d, -f1,2,18,37 |
+              grep -Fx web,{{host.name}},UP,L7OK
       - id: lift
         run_on: controller
         run: *lift
