@@ -61,9 +61,9 @@ impl Check<'_> {
     pub(super) fn lacking(&self, step: &Step, on: &str) -> Option<Forecast> {
         let known = self.dry.known();
         let lacks = known.lacks.get(&(step.path.clone(), on.to_owned()))?;
-        let provided = |need: &NeedKind| known.changes.providing(on, missing(need)?).next();
+        let provided = |need: &NeedKind, why: &Reason<String>| known.changes.providing(on, missing(need, why)?).next();
         let (open, blocked): (Vec<_>, Vec<_>) =
-            lacks.iter().map(|(need, why)| (provided(need), why)).partition(|(by, _)| by.is_some());
+            lacks.iter().map(|(need, why)| (provided(need, why), why)).partition(|(by, _)| by.is_some());
         let reason = |all: &[(_, &Reason<String>)]| {
             // two requirements may fail with the same message
             let distinct: IndexMap<_, _> = all.iter().map(|&(_, why)| (&why.text, why)).collect();
@@ -78,7 +78,7 @@ impl Check<'_> {
                 Forecast::UnknownUntil { step: change.step.clone(), reason: reason(&open).text }
             }
             _ => {
-                let opaque = lacks.keys().find_map(|need| known.changes.opaque(on, missing(need)?));
+                let opaque = lacks.iter().find_map(|(need, why)| known.changes.opaque(on, missing(need, why)?));
                 self.blocked(&self.with_provides_hint(reason(&blocked).draft(), opaque))
             }
         })

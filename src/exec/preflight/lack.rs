@@ -65,7 +65,10 @@ pub(crate) fn lacks<'a>(
             all.push((n, StepObstacle { of, why, missing, unless, opaque }));
         };
         let unmet = answers.unmet.get(&(path.to_owned(), on.to_owned()));
-        let unmet = |need: &'a NeedKind| Some((missing(need), unmet?.get(need)?.clone()));
+        let unmet = |need: &'a NeedKind| {
+            let why = unmet?.get(need)?;
+            Some((missing(need, why), why.clone()))
+        };
         for (missing, why) in of.needs.iter().filter_map(unmet) {
             let at = if let Some(MissingResource::Path(path)) = missing { vec![path.to_owned()] } else { Vec::new() };
             // a step that runs here for several hosts does not install its own program

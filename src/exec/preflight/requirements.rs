@@ -170,8 +170,11 @@ fn unmet(need: &NeedKind, text: &str) -> Reason<String> {
 }
 
 /// Classifies an unmet requirement; `None` if no step on the host can fix it.
-pub(crate) fn missing(need: &NeedKind) -> Option<MissingResource<'_>> {
+pub(crate) fn missing<'a>(need: &'a NeedKind, why: &Reason<String>) -> Option<MissingResource<'a>> {
     Some(match need {
+        NeedKind::Unrecorded(_) => MissingResource::Path("/etc/sudoers"),
+        // nothing could be asked as that user, so only the user is known to be missing
+        _ if matches!(why.code, Some(ReasonCode::BecomeRefused | ReasonCode::PasswordNeeded)) => MissingResource::User,
         NeedKind::Program(path) if path.contains('/') => MissingResource::Path(path),
         NeedKind::Program(name) | NeedKind::ProgramIn(name, _) => MissingResource::Program(name),
         NeedKind::Folder(path) | NeedKind::Log(LogSource::File(path)) | NeedKind::Evidence(LogSource::File(path)) => {
@@ -179,7 +182,6 @@ pub(crate) fn missing(need: &NeedKind) -> Option<MissingResource<'_>> {
         }
         NeedKind::Pipefail(_) => MissingResource::Program(BASH),
         NeedKind::User => MissingResource::User,
-        NeedKind::Unrecorded(_) => MissingResource::Path("/etc/sudoers"),
         // the controller reads it
         NeedKind::Log(LogSource::Container(_)) | NeedKind::Evidence(LogSource::Container(_)) => return None,
         NeedKind::Spool

@@ -358,6 +358,26 @@ fn what_a_host_lacks_is_named_and_root_needs_no_sudo() {
 
 #[test]
 #[ignore = "needs a lab"]
+fn a_step_may_become_the_user_that_an_earlier_one_adds() {
+    let Some(fleet) = Fleet::up(1) else { return };
+    let as_new = "
+  - { id: look, hosts: all, sudo: new, require: { command: id } }
+  - { id: work, hosts: all, sudo: new, run: touch /tmp/by-new, undo: none }
+  - { id: write, hosts: all, sudo: new, file: { path: /tmp/of-new, content: x } }
+";
+    fleet.prepare(&[RIGHT[0]], as_new);
+    has(&fleet.refloat(RUN, REFUSED), "unknown user");
+    fleet.prepare(
+        &[RIGHT[0]],
+        &format!("\n  - {{ id: add, hosts: all, sudo: true, run: useradd -m new, undo: none }}{as_new}"),
+    );
+    fleet.refloat(CHECK, 0);
+    fleet.refloat(RUN, 0);
+    assert_eq!(fleet.output(1, "stat -c %U /tmp/by-new /tmp/of-new"), "new\nnew");
+}
+
+#[test]
+#[ignore = "needs a lab"]
 fn the_su_of_busybox_works_too() {
     let Some(fleet) = Fleet::up(1) else { return };
     fleet.root(1, "rm /opt/path/su; install -m 4755 /bin/busybox /opt/path/su");
