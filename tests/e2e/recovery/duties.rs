@@ -266,10 +266,13 @@ fn failed_recovery_fences_no_voter() {
     }
     let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let env = Controller::at(&lab);
-    // a mount point cannot be replaced, so the run fails before it writes peers.json
-    let note = "/var/lib/consul.last-entry.json";
-    lab.say("consul-1", &format!(r#"echo '{{"term":1,"index":1}}' | sudo -n tee {note}"#));
-    lab.say("consul-1", &format!("sudo -n mount --bind {note} {note}"));
+    // no look can foresee that this note cannot be written, so the run fails before it writes peers.json
+    let failing = r#"#!/bin/sh\ncase "$*" in *.last-entry.json) exit 1 ;; esac\nexec /opt/mv "$@"\n"#;
+    lab.say(
+        "consul-1",
+        &format!("printf '{failing}' | sudo -n tee /opt/failing-mv && sudo -n chmod 755 /opt/failing-mv"),
+    );
+    lab.say("consul-1", "sudo -n cp /usr/bin/mv /opt/mv && sudo -n mount --bind /opt/failing-mv /usr/bin/mv");
     let run = recovery_on_one(&lab, &env, 1);
     for host in ["consul-2", "consul-3"] {
         fault(&lab, &format!("power-on {host}"));
