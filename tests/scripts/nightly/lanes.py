@@ -15,7 +15,7 @@ from schedule import Turn
 
 CORES = len(os.sched_getaffinity(0))
 # The lab of an outage is busier than that of a drill, and gets busy later. So the limits are below those of `refloat drill`.
-MOST_LABS = max(6, min(16, 3 * CORES))
+MOST_LABS = max(6, min(16, 4 * CORES))
 MOST_RUNNABLE = 2 * CORES
 TICK = 0.2
 # The looks at the load that count, and those after a start in which the new piece shows its load.

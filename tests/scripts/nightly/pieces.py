@@ -61,7 +61,7 @@ def drills() -> Iterator[Piece]:
 
 def test_sets() -> Iterator[Piece]:
     hosts = ("openssh", "uutils", "sudo-rs-0.2.8", "sudo-rs-0.2.15")
-    for name, programs in {"browser": ("kubernetes", "etcd-3.5"), "hosts": hosts, "kills-resume": (), "recoveries": PRODUCTS}.items():
+    for name, programs in {"browser": ("kubernetes", "etcd-3.5"), "hosts": hosts, "kills-resume": ()}.items():
         yield Piece(name, test_set(name), programs, every_night=True, labs=THREADS)
     for name, programs in {
         "drifts-consul": (),
@@ -71,6 +71,7 @@ def test_sets() -> Iterator[Piece]:
         "kills-servers": (),
         "labs": ("nomad",),
         "pods-tests": PODS,
+        "recoveries": PRODUCTS,
         "sittings": PRODUCTS,
     }.items():
         yield Piece(name, test_set(name), programs, labs=THREADS)
