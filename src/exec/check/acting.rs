@@ -166,6 +166,12 @@ impl Check<'_> {
                 let why = self.run.hosts.why_not(&placement.subject, std::slice::from_ref(&source.host));
                 (self.blocked(&why), None, None)
             }
+            // it cannot be asked yet, as when an earlier step adds its user
+            (Rendered::Ready(ref ready, _), Some(Err(ActionError::Link(_))))
+                if let Some(waiting @ Forecast::UnknownUntil { .. }) = self.lacking(step, &placement.executor) =>
+            {
+                (waiting, Some(ready.makes()), None)
+            }
             (Rendered::Ready(..), Some(Err(error))) => (self.blocked(&error.reason()), None, None),
             (Rendered::Ready(..), None) => {
                 let why = Reason::new(ReasonCode::Unreachable, format!("not connected to {}", placement.executor));
