@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red kills pods containers quorums quorums-red worlds test nightly lint install-test release-test reworded fuzz bench upgrade rebuilds picture screenshots book build static deb image
+.PHONY: help demo drills outages outages-red kills pods containers quorums quorums-red worlds test nightly nightly-red lint install-test release-test reworded fuzz bench upgrade rebuilds picture screenshots book build static deb image
 
 ##@ Daily
 
@@ -71,6 +71,9 @@ outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), DRILL=p
 
 outages-red: ## plants harms in the runbooks, one at a time; an outage must go red for each; ONLY='NAME ...'
 	@sh tests/scripts/outages-red.sh
+
+nightly-red: ## plants faults in a recovery, a resume and the server; a piece of each night must go red for each
+	@bash tests/scripts/nightly-red.sh
 
 drills: ## every drill five times, timed; N=1 for once, CONTINUE=1 after a stop, DRILLS=FOLDER, MARKDOWN=FILE for the table
 	@sh tests/scripts/drills.sh
