@@ -127,8 +127,10 @@ pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Exit> {
 
 /// Runs a future that connects to hosts.
 pub fn block_on_hosts<T>(work: impl Future<Output = T>) -> Result<T, Exit> {
-    let runtime =
-        Builder::new_multi_thread().worker_threads(2).enable_all().build().map_err(|error| no_runtime(&error))?;
+    // A run goes down the stack for each group and each `use`, by 300 KiB without optimization. Unused pages cost nothing.
+    const STACK: usize = 32 << 20;
+    let runtime = Builder::new_multi_thread().worker_threads(2).thread_stack_size(STACK).enable_all().build();
+    let runtime = runtime.map_err(|error| no_runtime(&error))?;
     let done = runtime.block_on(boxed(work));
     env::report_crash_points();
     // does not wait for a thread that still reads the terminal

@@ -15,6 +15,15 @@ fn runbook(risk: &str, steps: &str) -> TestEnv {
 }
 
 #[test]
+fn the_deepest_runbook_is_checked_and_run() {
+    let leaf = "{ id: leaf, run: touch HERE/deep, undo: none }".to_owned();
+    let env = runbook("reversible", &(0..29).fold(leaf, |inner, n| format!("{{ id: g{n}, steps: [ {inner} ] }}")));
+    env.ends(0, "check r.yaml -i i.yaml");
+    env.ends(0, RUN);
+    assert!(env.path("deep").exists());
+}
+
+#[test]
 fn missing_program_refuses_after_an_unknown_command_unless_it_is_overruled() {
     let env = runbook(
         "reversible",

@@ -362,8 +362,8 @@ fn a_step_may_become_the_user_that_an_earlier_one_adds() {
     let Some(fleet) = Fleet::up(1) else { return };
     let as_new = "
   - { id: look, hosts: all, sudo: new, require: { command: id } }
-  - { id: work, hosts: all, sudo: new, run: touch /tmp/by-new, undo: none }
-  - { id: write, hosts: all, sudo: new, file: { path: /tmp/of-new, content: x } }
+  - { id: work, hosts: all, sudo: new, run: touch /home/new/by-new, undo: none }
+  - { id: write, hosts: all, sudo: new, file: { path: /home/new/of-new, content: x } }
 ";
     fleet.prepare(&[RIGHT[0]], as_new);
     has(&fleet.refloat(RUN, REFUSED), "unknown user");
@@ -373,7 +373,7 @@ fn a_step_may_become_the_user_that_an_earlier_one_adds() {
     );
     fleet.refloat(CHECK, 0);
     fleet.refloat(RUN, 0);
-    assert_eq!(fleet.output(1, "stat -c %U /tmp/by-new /tmp/of-new"), "new\nnew");
+    assert_eq!(fleet.output(1, "stat -c %U /home/new/by-new /home/new/of-new"), "new\nnew");
 }
 
 #[test]
