@@ -97,7 +97,7 @@ variants:
       - wait: { hosts: web, until: grep 10.66.1.12 /etc/hosts }
       - { before: late, run: { hosts: web, command: touch /var/lib/late } }
       - { after: late, new_address: { hosts: web-2, address: 10.66.7.7 } }
-    expect: { outcome: ok, changed: [ mend ] }
+    expect: { outcome: symptom-remains, changed: [ mend ] }   # the run cannot ask web-2 again; verify can
   - name: it takes a while
     setup:
       - id: never
