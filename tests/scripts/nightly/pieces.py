@@ -38,6 +38,8 @@ PROGRAMS_OF_SYSTEM = {
 }
 # The tests of a set that run at once.
 THREADS = 3
+# A cluster of Kubernetes is as busy as so many other labs, but only some minutes after its start.
+CLUSTER = 3
 
 
 def script(name: str) -> str:
@@ -119,9 +121,9 @@ def pods() -> Iterator[Piece]:
         ],
         start=1,
     ):
-        yield Piece(f"pods-consul-{number}", f"bash tests/scripts/pods.sh {outages}", PODS, labs=2)
+        yield Piece(f"pods-consul-{number}", f"bash tests/scripts/pods.sh {outages}", PODS, labs=CLUSTER)
     for case in re.findall(r"^recovers (\w+) ", script("containers.sh"), re.MULTILINE):
-        yield Piece(f"pods-containers-{case}", f"ONLY={case} sh tests/scripts/containers.sh", PODS, labs=2)
+        yield Piece(f"pods-containers-{case}", f"ONLY={case} sh tests/scripts/containers.sh", PODS, labs=CLUSTER)
 
 
 def tests_of_tests() -> Iterator[Piece]:
