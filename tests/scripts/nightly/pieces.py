@@ -79,7 +79,6 @@ def test_sets() -> Iterator[Piece]:
         yield Piece(name, test_set(name), programs, labs=THREADS)
     for name in ["kills-consul", "kills-report"]:
         yield Piece(name, f"REFLOAT_POINTS=${{REFLOAT_POINTS:-60}} {test_set(name)}", labs=THREADS)
-    # Its limits are times, which hold only with all cores.
     yield Piece("load", "sh tests/scripts/test.sh load", labs=None)
 
 
