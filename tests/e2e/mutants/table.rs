@@ -6,7 +6,7 @@ pub const KILLED: &[(&str, &str)] = &[
     ("without lost-quorum", "invalid: unknown-step"),
     ("lost-quorum before cluster", "invalid: later-step, unknown-hosts"),
     ("lost-quorum: not symptom 1", "two survivors recover together"),
-    ("lost-quorum: without symptom 1", "a lost server is elected while the operator reads"),
+    ("lost-quorum: without symptom 1", "invalid: still-old-outputs"),
     ("lost-quorum: not symptom 2", "two survivors recover together"),
     ("lost-quorum: without symptom 2", "a lost server had a leader when its data was read"),
     ("without no-copy", "the person wants a backup after all"),
