@@ -215,7 +215,9 @@ older_copy() {
     never runbooks/etcd/quorum-loss-restore.yaml still-newest
 }
 
+# Nobody fences them again, which would add lost writes to the verdict.
 fence_until_boot() {
+    edit runbooks/consul/fence-returned.yaml awk '/^[a-z]/ { skip = /^diagnose:/ } !skip'
     edit "$evict" sed 's/ enabled: false,//; s/enabled: false }/enabled: true }/; /move-returned/d'
     edit runbooks/raft/parts/stop-returned.part.yaml sed '/enabled: false/d'
 }
