@@ -22,6 +22,9 @@ const CHANGING: [&str; 11] =
 const PROGRAMS: &str =
     r"(?m)(^|[;|&(]\s*|^\s+)(consul|etcdctl|etcdutl|nomad|vault|psql|tar|socat|cp|mv|rm|mkdir|sync)(\s)";
 
+/// Stands above a file that is written as one line of JSON. That has lost its comments, and an undo keeps the old names.
+const ALLOWED: &str = "# refloat: allow(still-old-outputs, undo-without-auto) the test has rewritten this file";
+
 /// A drill has no inventory of pods.
 const IN_PODS: &str = "consul/kubernetes-quorum-loss";
 
@@ -108,7 +111,8 @@ impl<'a> Bench<'a> {
 
     /// The check without one kind of need, and the IDs of the steps that have it.
     fn check_without(&self, runbook: &str, need: Need) -> (Value, Vec<String>) {
-        let write = |name: &str, book: &Value| drop(self.env.write(&format!("here/{name}"), &book.to_string()));
+        let write =
+            |name: &str, book: &Value| drop(self.env.write(&format!("here/{name}"), &format!("{ALLOWED}\n{book}")));
         let mut ids = Vec::new();
         for (name, mut book) in self.books.clone() {
             remove(&mut book, need, &mut ids);
