@@ -23,7 +23,8 @@ const PROGRAMS: &str =
     r"(?m)(^|[;|&(]\s*|^\s+)(consul|etcdctl|etcdutl|nomad|vault|psql|tar|socat|cp|mv|rm|mkdir|sync)(\s)";
 
 /// Stands above a file that is written as one line of JSON. That has lost its comments, and an undo keeps the old names.
-const ALLOWED: &str = "# refloat: allow(still-old-outputs, undo-without-auto) the test has rewritten this file";
+const ALLOWED: &str =
+    "# refloat: allow(shared-by-when, still-old-outputs, undo-without-auto) the test has rewritten this file";
 
 /// A drill has no inventory of pods.
 const IN_PODS: &str = "consul/kubernetes-quorum-loss";
@@ -145,7 +146,10 @@ impl<'a> Bench<'a> {
             }
             let mut why = None;
             let red = own.into_iter().find_map(|(need, (check, _))| {
-                let is_red = of_step(check, "reasons").iter().any(|one| one["reason"].to_string().contains("removed"));
+                // `reasons` has each text once, also where a part that is included twice blocks two steps
+                let is_red = of_step(check, "foreseen").iter().map(|one| &one["foreseen"]).any(|forecast| {
+                    forecast["forecast"] == "blocked" && forecast["reason"].to_string().contains("removed")
+                });
                 assert!(!is_red || check["ready"] == false, "{check:#}");
                 let said =
                     of_step(check, "unchecked").iter().filter_map(|one| one["code"].as_str().map(str::to_owned)).min();
