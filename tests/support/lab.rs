@@ -1,13 +1,15 @@
 //! Labs for tests: detects this machine's capabilities, and removes each lab when its test ends.
 
 use std::ops::Deref;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
 
 use refloat::lab::{Isolation, Kit, Lab, LabEnvironment, LabManager, LabSpec, best_mode, needs};
 use tempfile::TempDir;
 
-use super::{not_quick, tier};
+use super::{TestEnv, not_quick, tier};
 
 /// Whether labs of namespaces can be made here.
 pub fn namespaces() -> bool {
@@ -56,9 +58,23 @@ pub fn machine() -> LabEnvironment {
     }
 }
 
+/// Takes a lab down once this process has died. Ctrl-C or a timeout runs no `Drop`, and the lab would slow down later tests.
+fn remove_after_death(lab: &Path) -> Child {
+    Command::new("sh")
+        .args(["-c", r#"read -r _; exec "$0" lab --dir "$1" down"#, TestEnv::bin()])
+        .arg(lab)
+        .process_group(0)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap()
+}
+
 /// A lab that is taken away with the test.
 pub struct TestLab {
     lab: Lab,
+    remover: Child,
     _folder: TempDir,
 }
 
@@ -77,8 +93,10 @@ impl TestLab {
     pub fn up(spec: LabSpec) -> Self {
         not_quick("a lab");
         let folder = tempfile::tempdir().unwrap();
-        let lab = Lab::up(&folder.path().join("lab"), spec, &machine(), &mut |_| {}).unwrap_or_else(|e| panic!("{e}"));
-        Self { lab, _folder: folder }
+        let dir = folder.path().join("lab");
+        let remover = remove_after_death(&dir);
+        let lab = Lab::up(&dir, spec, &machine(), &mut |_| {}).unwrap_or_else(|e| panic!("{e}"));
+        Self { lab, remover, _folder: folder }
     }
 
     /// What a command says on a host, its end trimmed; a failure of the command is a failure of the test.
@@ -106,6 +124,7 @@ impl Deref for TestLab {
 
 impl Drop for TestLab {
     fn drop(&mut self) {
+        drop(self.remover.kill().and_then(|()| self.remover.wait()));
         if let Err(error) = Lab::remove(self.lab.dir())
             && !matches!(error, refloat::lab::LabError::NotUp { .. })
         {
