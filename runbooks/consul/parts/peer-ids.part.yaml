@@ -1,5 +1,7 @@
 part: consul/peer-ids
-description: Reads the Raft protocol of the only server, and the IDs by which its Raft knows the servers. A stopped one tells neither.
+description: |
+  Reads the Raft protocol of the only server, and the IDs by which its Raft knows the servers.
+  A stopped one tells neither.
 needs: { steps: [ server ], params: [ token ], targets: [ server ] }
 
 steps:
@@ -13,8 +15,8 @@ steps:
         parse: kv
         value: int(result.value.protocol_version)
         optional: true
-      # While leadership comes and goes, Consul may stop answering for good (hashicorp/consul#6852). Its log then tells by
-      # what Raft looks for it; only protocol 3 writes that line.
+      # While leadership comes and goes, Consul may stop answering for good (hashicorp/consul#6852). Its log then
+      # tells by what Raft looks for it; only protocol 3 writes that line.
       peers:
         command: |
           echo id address
