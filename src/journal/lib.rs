@@ -78,6 +78,7 @@ pub use listed::{CheckResult, ListFilter, ListedRun, OpenDuty, UnknownState};
 pub use location::JournalLocation;
 pub use locks::{JournalLock, LockName};
 pub use log::RunLog;
+pub use memory::MemoryStore;
 pub use past_diagnosis::{PastDiagnosis, places};
 pub use postgres::{StorePatience, StoreRelay, connect_options};
 pub use reading::SurveyReading;
@@ -118,9 +119,9 @@ impl Journal {
         Ok(Self::local(folder, store, clock, redactor))
     }
 
-    /// A journal for runs on simulated hosts: events live in memory, blobs in a temporary folder.
-    pub fn simulated(folder: &Path, clock: Arc<dyn Clock>, redactor: Redactor) -> Result<Self, JournalError> {
-        Ok(Self::local(Folder::open(folder)?, Arc::new(memory::MemoryStore::default()), clock, redactor))
+    /// A journal whose events live in memory, and its blobs in a temporary folder.
+    pub fn in_memory(folder: &Path, store: MemoryStore, clock: Arc<dyn Clock>) -> Result<Self, JournalError> {
+        Ok(Self::local(Folder::make(folder)?, Arc::new(store), clock, Redactor::default()))
     }
 
     /// Opens a journal that is there, to look at it: the folder may be a read-only one. Nothing is written, except that

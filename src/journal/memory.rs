@@ -1,7 +1,8 @@
-//! An in-memory store for runs on simulated hosts, which are never resumed. Writes complete at once, so that simulated time does
-//! not advance during disk I/O.
+//! A store in memory, for surveys and for runs on simulated hosts. Writes complete at once, so that simulated time does not
+//! advance during disk I/O.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use indexmap::IndexMap;
 use tokio::sync::mpsc;
@@ -13,15 +14,28 @@ use super::store::{EventRow, LocalStore, RowBatch, Store, StoreFuture, StoreUpke
 use refloat_base::ids::RunId;
 use refloat_base::sync::Mutex;
 
-/// Rows by run, and documents by kind and key.
-#[derive(Default)]
-pub(super) struct MemoryStore {
-    rows: Mutex<IndexMap<RunId, Vec<EventRow>>>,
-    documents: Mutex<BTreeMap<(String, String), String>>,
+type WriteFilter = dyn Fn(&[EventRow]) -> bool + Send + Sync;
+
+/// Rows by run, and documents by kind and key. Clones share them.
+#[derive(Clone, Default)]
+pub struct MemoryStore {
+    rows: Arc<Mutex<IndexMap<RunId, Vec<EventRow>>>>,
+    documents: Arc<Mutex<BTreeMap<(String, String), String>>>,
+    filter: Option<Arc<WriteFilter>>,
+}
+
+impl MemoryStore {
+    /// The same store, for a writer whose batches are lost unless `keeps` accepts them. A simulation kills refloat this way.
+    pub fn filtered(&self, keeps: impl Fn(&[EventRow]) -> bool + Send + Sync + 'static) -> Self {
+        Self { filter: Some(Arc::new(keeps)), ..self.clone() }
+    }
 }
 
 impl LocalStore for MemoryStore {
     fn append(&self, batch: RowBatch) {
+        if self.filter.as_ref().is_some_and(|keeps| !keeps(&batch.rows)) {
+            return (batch.done)(Err(JournalError::Stopped));
+        }
         self.rows.lock().entry(batch.run).or_default().extend(batch.rows);
         (batch.done)(Ok(()));
     }

@@ -15,11 +15,10 @@ use crate::walk::execute::JournalBreakdown;
 use crate::{head_start, hosts};
 use refloat_base::clock::{Clock, SystemClock};
 use refloat_base::reason::Reason;
-use refloat_base::secret::Redactor;
 use refloat_base::{BoxFuture, task};
 use refloat_event::{Forecast, ForeseenUnit, RunEnd, RunState, UnitPhase, Verdict};
 use refloat_inventory::HostName;
-use refloat_journal::Journal;
+use refloat_journal::{Journal, MemoryStore};
 use refloat_plan::{self as plan, Plan};
 use refloat_runbook::Approvers;
 use refloat_template::Value;
@@ -53,7 +52,7 @@ fn engine() -> Result<(Engine, TempDir), SurveyError> {
     // a full disk must not prevent a diagnosis
     let folder = temporary.tempdir().or_else(|error| temporary.tempdir_in("/dev/shm").map_err(|_| error))?;
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
-    let journal = Journal::simulated(&folder.path().join("journal"), Arc::clone(&clock), Redactor::default())
+    let journal = Journal::in_memory(&folder.path().join("journal"), MemoryStore::default(), Arc::clone(&clock))
         .map_err(EngineError::from)?;
     Ok((Engine::new(journal, clock).with_locks(None), folder))
 }

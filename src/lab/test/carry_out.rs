@@ -11,10 +11,9 @@ use super::prepare::PreparedCase;
 use crate::drill::ObservedRun;
 use crate::sim::{SimulatedHosts, SimulatedTransport};
 use refloat_base::clock::Clock;
-use refloat_base::secret::Redactor;
 use refloat_event::{RunEnd, RunMode, RunState, Verdict};
 use refloat_exec::{CancelSignal, DryRunOptions, Engine, EngineError, JournalBreakdown, NewRun, SessionWiring};
-use refloat_journal::{Journal, RunLog};
+use refloat_journal::{Journal, MemoryStore, RunLog};
 
 /// The result of a case.
 #[derive(Debug)]
@@ -59,7 +58,7 @@ async fn simulate(ready: PreparedCase, journal: &Path, show: Option<RunDisplay>)
     let described = super::cure::described_symptoms(&plan.runbook, world.values());
     let hosts = Arc::new(SimulatedHosts::new(&plan.inventory, world));
     let clock: Arc<dyn Clock> = Arc::clone(&hosts) as _;
-    let journal = Journal::simulated(journal, Arc::clone(&clock), Redactor::default()).map_err(EngineError::from)?;
+    let journal = Journal::in_memory(journal, MemoryStore::default(), Arc::clone(&clock)).map_err(EngineError::from)?;
     let engine = Engine::new(journal, Arc::clone(&clock)).with_locks(None);
     let new = NewRun { id: Some(run), ..NewRun::default() };
     let session = match mode.into() {

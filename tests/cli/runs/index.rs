@@ -7,7 +7,7 @@ use refloat::base::clock::SystemClock;
 use refloat::base::ids::RunId;
 use refloat::base::secret::Redactor;
 use refloat::event::{EventKind, RunTakeover};
-use refloat::journal::Journal;
+use refloat::journal::{Journal, MemoryStore};
 use serde_json::json;
 
 use crate::support::TestEnv;
@@ -70,7 +70,7 @@ async fn documents_and_runs_survive_a_damaged_index() {
     let env = env();
     env.ends(0, RUN);
     let before = json(&env, 0, "runs");
-    let in_memory = Journal::simulated(&env.path("other"), Arc::new(SystemClock::default()), Redactor::default());
+    let in_memory = Journal::in_memory(&env.path("other"), MemoryStore::default(), Arc::new(SystemClock::default()));
     let wanted = [("a".to_owned(), json!(3)), ("b".to_owned(), json!(1))];
     for journal in [open(&env), in_memory.expect("opens")] {
         for (kind, key, value) in [("k", "b", 1), ("k", "a", 2), ("k", "a", 3), ("k", "c", 4), ("other", "c", 5)] {
