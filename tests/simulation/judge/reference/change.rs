@@ -110,10 +110,10 @@ impl Walk<'_> {
         let mut since = self.processes().filter(|it| it.began > command.began && it.began < self.process.began);
         let may_be_on_its_way = is_repeated && since.any(|it| it.interrupted.is_some() || !it.troubled.is_empty());
         let is_due = match progress {
+            _ if Some(command.began) < place.due_since => true,
             Progress::Done if place.may_repeat => is_repeated && self.guess(),
             Progress::Failed if may_be_on_its_way && self.guess() => true,
             Progress::Done if may_be_on_its_way && unit.undo == UndoState::Undone && self.guess() => true,
-            _ if Some(command.began) < place.due_since => true,
             Progress::Done if unit.undo == UndoState::Undone => place.redo > Redo::Nothing,
             Progress::Done if step.body == Body::Restart && place.redo > Redo::Nothing => is_repeated && self.guess(),
             Progress::Done => Some(command.began) < place.released && can_repeat && may_repeat && !self.guess(),
