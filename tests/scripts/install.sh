@@ -145,7 +145,7 @@ build_git() {
 }
 
 build_package() {
-    cargo package --workspace --locked --no-verify --allow-dirty
+    cargo package --workspace --exclude refloat-simulation --locked --no-verify --allow-dirty
     own_build
     # the unpacked crates stand in for the registry
     echo '[patch.crates-io]' >"$dir/patch.toml"
