@@ -126,7 +126,10 @@ fn stops_when_told(history: &History, command: &Command) -> Checked {
 
 /// A destructive runbook makes no change without a way back before somebody has said yes.
 fn has_consent(story: &Story, history: &History, command: &Command) -> Checked {
-    let Some(step) = story.book.step(command.line.step).filter(|_| story.book.is_destructive) else { return Ok(()) };
+    if !story.book.is_destructive {
+        return Ok(());
+    }
+    let Some(step) = story.book.step(command.line.step) else { return Ok(()) };
     let is_irreversible = matches!(&step.body, Body::Change(change) if !change.has_undo);
     let is_guarded = story.book.all_steps().iter().any(|it| it.contains(step.id) && it.keys.still.is_some());
     let is_cleanup = story.book.is_in_always(step.id);

@@ -38,7 +38,7 @@ steps:
   - { id: s200, hosts: all, run: 'change s200 {{host.name}} none none', undo: none, why: It is small. }
 ";
 
-/// No generated runbook waits so long.
+/// In simulated time, which passes at once while all tasks wait. No generated runbook waits so long.
 const HUNG: Duration = Duration::from_hours(24);
 
 /// The files of a story, and its plan.

@@ -93,8 +93,10 @@ impl Walk<'_> {
     /// Decides by the last command of this turn, if an earlier process has started one.
     fn progress_before(&mut self, step: &Step, change: &Change, host: Host, place: &Place<'_>) -> Flow<Progress> {
         let turn = place.turn(step.id, Some(host));
-        let was_done = self.memory.held.contains(&(turn.clone(), GuardKey::DoneBefore));
-        let Some(unit) = self.memory.units.get(&turn).copied().filter(|_| !was_done) else { return Ok(Progress::Due) };
+        if self.memory.held.contains(&(turn.clone(), GuardKey::DoneBefore)) {
+            return Ok(Progress::Due);
+        }
+        let Some(unit) = self.memory.units.get(&turn).copied() else { return Ok(Progress::Due) };
         let command = &self.history.commands[unit.command];
         self.wait_for(command.ended);
         let progress = self.outcome(step, change, host, place)?;
@@ -291,7 +293,9 @@ impl Walk<'_> {
         if place.outside_always.is_some() {
             return Ok(());
         }
-        if let Some(released) = self.released.iter().find(|id| **id != step.id).filter(|_| !place.in_branch) {
+        if !place.in_branch
+            && let Some(released) = self.released.iter().find(|id| **id != step.id)
+        {
             let detail = format_args!("{line}, without {released}");
             return Err(Rule::AlwaysRuns
                 .broken("a group goes on without what its `always` has released", detail)

@@ -146,7 +146,8 @@ impl Walk<'_> {
     /// Splits hosts into those on which `done_when` holds before the step, and the others. A group that has begun is not done.
     pub fn partition_done(&mut self, step: &Step, hosts: &[Host], place: &Place<'_>) -> Flow<(Vec<Host>, Vec<Host>)> {
         let Some(change) = step.keys.done_when else { return Ok((Vec::new(), hosts.to_vec())) };
-        let (mut done, mut open) = (Vec::new(), Vec::new());
+        let mut done = Vec::new();
+        let mut open = Vec::new();
         for host in hosts.iter().copied() {
             let own = |unit: &&super::memory::Unit| self.history.commands[unit.command].line.subject == host;
             let has_begun = self.units_in(step.members(), place).filter(own).any(|unit| unit.undo != UndoState::Undone);

@@ -35,7 +35,7 @@ impl<'a> Walk<'a> {
         }
         let mut place = place.clone();
         place.around.push(step);
-        place.hosts = step.keys.hosts.or(place.hosts).filter(|_| step.inherits_hosts());
+        place.hosts = if step.inherits_hosts() { step.keys.hosts.or(place.hosts) } else { None };
         let whole = place.turn(step.id, None);
         // hosts that a finished step has left behind need not be retried
         let has_left_hosts = self.memory.left.iter().any(|turn| step.contains(turn.step));
@@ -65,7 +65,7 @@ impl<'a> Walk<'a> {
     pub fn is_finished(&self, step: &Step, place: &Place<'_>) -> bool {
         let whole = place.turn(step.id, None);
         // its own loop lies inside it
-        let item = whole.item.clone().filter(|_| step.keys.each.is_none());
+        let item = if step.keys.each.is_none() { whole.item.clone() } else { None };
         self.memory.finished.contains(&Turn { item, ..whole })
     }
 
@@ -240,7 +240,8 @@ impl<'a> Walk<'a> {
         own.failed.extend(hosts);
         let counting = self.frames.iter().rposition(|frame| hosts.iter().all(|host| frame.batch.contains(host)));
         let mut is_tolerated = !own.is_exceeded();
-        if let Some(frame) = counting.map(|position| &mut self.frames[position]).filter(|_| !is_tolerated) {
+        if !is_tolerated && let Some(position) = counting {
+            let frame = &mut self.frames[position];
             frame.tally.failed.extend(hosts);
             is_tolerated = frame.is_rolling || !frame.tally.is_exceeded();
         }

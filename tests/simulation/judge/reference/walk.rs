@@ -260,7 +260,8 @@ impl<'a> Walk<'a> {
 
     /// The questions that refloat has added in this process.
     pub fn own_questions(&self) -> impl Iterator<Item = &'a Question> + use<'a> {
-        let (story, index) = (self.story, self.index);
+        let story = self.story;
+        let index = self.index;
         self.history.questions.iter().filter(move |it| it.process == index && !is_written(story, it))
     }
 
