@@ -5,7 +5,7 @@
 
 use tokio::sync::watch;
 
-use super::walk::halt::RunStop;
+use crate::stop::RunStop;
 
 /// The level of a cancellation. Each level includes the previous ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
+use crate::position::WalkPosition;
 use refloat_action::guard::{Guard, GuardKind, GuardObservation};
 use refloat_action::probe::Probe;
 use refloat_base::secret::{Redacted, RedactedJson, Redactor};
@@ -11,8 +12,6 @@ use refloat_event::UnitStart;
 use refloat_plan::HostValues;
 use refloat_runbook::{Pick, Step, StepBody};
 use refloat_template::{Expr, Reference};
-
-use super::walk::place::WalkPosition;
 
 /// Maximum characters kept of a value. The step that produced it has the full value.
 const LONGEST: usize = 400;

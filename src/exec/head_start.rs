@@ -4,29 +4,24 @@
 //! for ports that were [just silent](refloat_transport::silences). It keeps the inspection only if no host has answered late.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::cancel::CancelLevel;
-use super::hosts::{self, Inspected, Links};
-use super::resume::outputs;
-use super::run::{Run, RunSetup};
-use super::steps::inspect::InspectionArguments;
-use super::steps::live::LiveDriver;
-use super::walk::place::WalkPosition;
-use super::walk::when;
+use crate::cancel::CancelLevel;
+use crate::hosts::{self, Inspected, Links};
+use crate::live::LiveDriver;
+use crate::outputs;
+use crate::position::{WalkPosition, when};
+use crate::readings::inspect::InspectionArguments;
+use crate::run::{Run, RunSetup};
+use refloat_action::ControllerAction;
 use refloat_action::guard::{Guard, GuardKind};
-use refloat_action::{ControllerAction, ControllerOutcome};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_plan::{HostValues, Plan, RunScope};
 use refloat_runbook::{Step, StepBody};
 use refloat_transport::{Link, LinkError};
-
-/// The age up to which a run takes the inspection of its head start.
-const FRESH: Duration = Duration::from_secs(5);
 
 /// The first steps, as far as they only read and wait for nothing. A question that depends on a `when` is passed over.
 fn opening(plan: &Plan) -> impl Iterator<Item = &Step> {
@@ -90,12 +85,6 @@ impl Run {
         }
         self.preflight().restore_users(at);
         Ok(())
-    }
-
-    /// The result that the head start has for this step, once.
-    pub(super) fn inspected(&self, step: &Step) -> Option<ControllerOutcome> {
-        let early = self.hosts.inspected.lock().take()?;
-        (early.step == step.path && early.ended.elapsed() <= FRESH).then_some(early.outcome)
     }
 
     /// Takes hosts without a link for unreachable. Ends at the first failure, which the run will meet and report by itself.

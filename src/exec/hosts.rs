@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -10,6 +11,9 @@ use indexmap::IndexMap;
 use tokio::sync::{OnceCell, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
 
+use crate::cancel::{CancelLevel, CancelSignal};
+use crate::host_record::UnfinishedRun;
+use crate::recorder;
 use refloat_action::{ControllerOutcome, PreparedAction};
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -18,7 +22,7 @@ use refloat_event::{EventKind, NoteCode, RunMode, RunState};
 use refloat_inventory::{Host, HostName, Via};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
-use refloat_runbook::StepBody;
+use refloat_runbook::{Step, StepBody};
 use refloat_transport::destination::SshDestination;
 use refloat_transport::recording_link::recording;
 use refloat_transport::silences::SilentPorts;
@@ -26,10 +30,11 @@ use refloat_transport::{
     self as transport, ConnectOptions, HostAddr, Link, LinkError, LinkNotice, LockTicket, Transport, hasty,
 };
 
-use super::cancel::{CancelLevel, CancelSignal};
-
 /// Maximum number of running commands whose output is read at once. Each needs a second shell on its host.
 pub(super) const READERS: usize = 5;
+
+/// The age up to which a run takes the inspection of its head start.
+const FRESH: Duration = Duration::from_secs(5);
 
 /// The link or the connection error of each host.
 pub(super) type Links = IndexMap<String, Result<Arc<dyn Link>, LinkError>>;
@@ -53,7 +58,7 @@ pub(super) struct Hosts {
     /// Whether the lock is shared with other logins.
     pub(super) shares_lock: AtomicBool,
     /// The record that each host has got.
-    pub(super) records: Mutex<BTreeMap<String, crate::UnfinishedRun>>,
+    pub(super) records: Mutex<BTreeMap<String, UnfinishedRun>>,
     /// A permit for each of the [`READERS`].
     pub(super) readers: Semaphore,
     /// Ports that did not answer.
@@ -98,6 +103,12 @@ impl Hosts {
         }
     }
 
+    /// The result that the head start has for this step, once.
+    pub(super) fn take_inspected(&self, step: &Step) -> Option<ControllerOutcome> {
+        let early = self.inspected.lock().take()?;
+        (early.step == step.path && early.ended.elapsed() <= FRESH).then_some(early.outcome)
+    }
+
     pub(super) fn unreachable(&self) -> Vec<String> {
         self.links.iter().filter(|(_, link)| link.is_err()).map(|(host, _)| host.clone()).collect()
     }
@@ -139,7 +150,7 @@ pub(super) async fn connect(
     cancel: &CancelSignal,
     mut early: Option<oneshot::Sender<Links>>,
 ) -> Result<Links, JournalError> {
-    let hear = super::recorder::hear(log);
+    let hear = recorder::hear(log);
     let inventory = &plan.inventory;
     // a dry run shares its connections with the checks and runs of other runbooks
     let is_dry = log.with_state(|state| state.header().mode == RunMode::Check);

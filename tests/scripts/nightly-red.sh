@@ -20,7 +20,7 @@ git ls-files -z | tar --null -cf - -T - | tar -xf - -C "$work/copy"
 # a lost server that comes back is not fenced
 plant runbooks/consul/parts/late-fence.part.yaml 's/^    reach: later .*/&\n    when: run.id == ""/'
 # a resume forgets what the finished steps have found
-plant src/exec/resume/replay.rs '/^ *self.replay_units(at, state, step, hosts);/d'
+plant src/exec/replay/mod.rs '/^ *self.replay_units(at, state, step, hosts);/d'
 # the token of another login is accepted
 plant src/serve/access/id_token.rs '/=> Err(TokenError::Nonce)/d'
 # with its own version and name it shares the libraries, and replaces nothing that was built before

@@ -1,6 +1,6 @@
 //! `inspect`: reads the servers of a registered product, and makes its picture the outputs.
 //!
-//! `runbook/inspect` adds the steps that follow from it, and `exec/steps/inspect` asks the hosts.
+//! `runbook/inspect` adds the steps that follow from it, and `exec/readings/inspect` asks the hosts.
 
 mod asker;
 mod once;

@@ -9,19 +9,16 @@ use std::sync::Arc;
 use indexmap::IndexSet;
 
 use crate::cancel::CancelLevel;
+use crate::closing::{DutyResult, SERVED, as_before, end_after_duties, record_duties};
+use crate::decide::changes::changes;
+use crate::decide::memory::again;
+use crate::live::LiveDriver;
 use crate::locks::hosts;
-use crate::resume::memory::again;
-use crate::resume::outputs;
+use crate::position::WalkPosition;
 use crate::run::{Run, RunSetup};
-use crate::steps::live::LiveDriver;
-use crate::walk::conclusion::conclusion;
-use crate::walk::execute::JournalBreakdown;
-use crate::walk::halt::{Halt, HaltedStep, StopKind};
-use crate::walk::place::WalkPosition;
-use crate::walk::progress::changes;
+use crate::stop::{Halt, HaltedStep, JournalBreakdown, StopKind};
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
-use refloat_base::reason::ReasonCode;
 use refloat_base::words::needs_terminal;
 use refloat_event::{Duty, EventKind, NoteCode, RunEnd, RunState, UnitPhase, UnitState, Verdict};
 use refloat_inventory::HostName;
@@ -30,31 +27,7 @@ use refloat_plan as plan;
 use refloat_runbook::{Runbook, Step};
 use refloat_transport::ClaimCleanup;
 
-use super::proof::{ProofSteps, unproved};
-
-/// Ends the closing reason of an interrupted run; see [`as_before`].
-const SERVED: &str = "only duties were served";
-
-/// Result of a duty.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum DutyResult {
-    /// The duty succeeded and is closed.
-    Done,
-    /// The host is still unreachable. The duty stays open.
-    Unreachable(String),
-    /// The duty failed or was refused, and stays open.
-    Stopped(Verdict, String),
-}
-
-impl DutyResult {
-    pub fn words(&self) -> String {
-        match self {
-            Self::Done => "done".to_owned(),
-            Self::Unreachable(why) => format!("still open: host unreachable: {why}"),
-            Self::Stopped(verdict, why) => format!("still open: {}: {why}", verdict.words()),
-        }
-    }
-}
+use super::proof::ProofSteps;
 
 /// A request to run duties.
 pub struct DutyRequest {
@@ -92,7 +65,7 @@ pub async fn serve_duties(
     let work = async {
         let (closed, mut served) = Box::pin(run.serve(&at, &service, &proof, &by)).await?;
         served.extend(run.lift_pauses(&at, false, &lifts).await?);
-        Ok((end(&log, closed, &[]), served))
+        Ok((end_after_duties(&log, closed, &[]), served))
     };
     let result = tokio::select! {
         // detach takes priority: it must not stop work on the hosts
@@ -135,16 +108,6 @@ pub async fn close_duties(
         replaced_by: None,
     });
     record_duties(log, closed.collect(), before).await
-}
-
-/// Records that duties were closed or opened without work on a host, and closes the run as it was.
-pub(crate) async fn record_duties(
-    log: &RunLog,
-    events: Vec<EventKind>,
-    before: Option<RunEnd>,
-) -> Result<(), JournalError> {
-    log.record(events).await?;
-    log.record(vec![EventKind::RunClosed(Box::new(end(log, as_before(log, before, SERVED), &[])))]).await.map(|_| ())
 }
 
 impl Run {
@@ -232,7 +195,7 @@ impl Run {
             Some(closed) => closed,
             None => as_before(&self.log, service.before.clone(), SERVED),
         };
-        Ok((end(&self.log, stands, &all), all))
+        Ok((end_after_duties(&self.log, stands, &all), all))
     }
 
     /// Asks for confirmation and for sensitive values before the duties start.
@@ -341,38 +304,4 @@ fn loop_around<'a>(book: &'a Runbook, step: &Step) -> Option<(&'a Step, usize)> 
     let around = book.around(step);
     let at = around.iter().position(|group| group.flow.has_items())?;
     Some((around[at], around[..at].iter().filter(|group| group.flow.rolling.is_some()).count()))
-}
-
-/// Returns the closing event of a reopened run: its earlier end, unless its proof is in doubt. For an interrupted run, `since`
-/// describes the work after the interruption.
-pub(crate) fn as_before(log: &RunLog, before: Option<RunEnd>, since: &str) -> RunEnd {
-    if let Some(recovery) = log.with_state(|state| state.unproved().cloned()) {
-        let unasked =
-            || unproved(log, None, "pending work has changed hosts, and this run's verification was not repeated");
-        return recovery.doubt.unwrap_or_else(unasked);
-    }
-    before.unwrap_or_else(|| RunEnd {
-        verdict: Verdict::Detached,
-        reason: log.redactor().reason(ReasonCode::Detached, format!("the run was interrupted; since then {since}")),
-        step: None,
-        next: Vec::new(),
-        outputs: outputs::none(log.redactor()),
-    })
-}
-
-/// Updates the run's `end` after its duties. A duty that needs attention overrides the verdict.
-fn end(log: &RunLog, mut end: RunEnd, served: &[(Duty, DutyResult)]) -> RunEnd {
-    if end.verdict.has_done_every_step() {
-        end.reason = conclusion(log);
-    }
-    let doubt = served.iter().find_map(|(duty, served)| match served {
-        DutyResult::Stopped(Verdict::NeedsAttention, why) => Some((duty, why)),
-        DutyResult::Done | DutyResult::Unreachable(_) | DutyResult::Stopped(..) => None,
-    });
-    if let Some((duty, why)) = doubt {
-        end.verdict = Verdict::NeedsAttention;
-        end.step = Some(duty.step.clone());
-        end.reason = log.redactor().reason(ReasonCode::OutcomeUnknown, format!("pending work {}: {why}", duty.name()));
-    }
-    end
 }

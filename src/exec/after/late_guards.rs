@@ -7,9 +7,9 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::guards::{failures, no_longer_holds};
 use crate::operator::{ExpectedAnswer, OperatorQuestion};
+use crate::position::WalkPosition;
 use crate::run::Run;
-use crate::walk::halt::Halt;
-use crate::walk::place::WalkPosition;
+use crate::stop::Halt;
 use refloat_action::guard::GuardTruth;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::clip;

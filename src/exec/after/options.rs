@@ -4,16 +4,14 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::decide::changes::{changes, has_to_retry};
 use crate::locks::hosts::claims;
 use crate::undo::{can_be_undone, undoable_hosts};
-use crate::walk::progress::changes;
 use refloat_base::clock::Timestamp;
 use refloat_event::{RunState, StepOutcome, StepStage, UnitPhase, UnitState, Verdict};
 use refloat_plan::Plan;
 use refloat_runbook::{Step, StepBody};
 use refloat_transport::ClaimCleanup;
-
-use super::next::has_to_retry;
 
 /// The actions that a run allows now, according to the journal. The state of the hosts may still prevent them.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]

@@ -5,18 +5,16 @@
 
 use std::time::Duration;
 
-use tracing::{Instrument as _, debug_span};
-
-use crate::resume::outputs;
+use crate::closing::unproved;
+use crate::position::{RedoWork, WalkPosition};
 use crate::run::Run;
-use crate::walk::halt::{Halt, HaltedStep, RunStop, StopKind};
-use crate::walk::place::{RedoWork, WalkPosition};
+use crate::stop::{Halt, HaltedStep, RunStop, StopKind};
 use refloat_action::guard::{Guard, GuardTruth};
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
 use refloat_base::task::join_all;
-use refloat_event::{RunEnd, RunState, SkipReason, StepStage, UnitPhase, Verdict};
-use refloat_journal::{JournalError, RunLog};
+use refloat_event::{RunEnd, RunState, SkipReason, StepStage, UnitPhase};
+use refloat_journal::JournalError;
 use refloat_runbook::{JudgeKind, ReachPolicy, Runbook, Step, StepBody};
 
 /// Timeout for judging an earlier guard.
@@ -168,35 +166,5 @@ impl Run {
         let aside = self.set_aside();
         hosts.retain(|host| !aside.contains(host));
         (step.hosts.is_none() || !hosts.is_empty()).then_some(hosts)
-    }
-
-    /// Runs a step after the end of the run. Returns the reason if it was skipped.
-    pub(crate) async fn step_again(
-        &self,
-        at: &WalkPosition,
-        step: &Step,
-    ) -> Result<Option<(SkipReason, String)>, HaltedStep> {
-        let went_on = self.progress.went_on.lock().len();
-        Box::pin(self.step(at, step)).instrument(debug_span!("step", path = %step.path)).await?;
-        // a run continues after some failures, but here they still count
-        if let Some((path, stop)) = self.progress.went_on.lock().drain(went_on..).next() {
-            return Err((path, stop.into()));
-        }
-        Ok(self.log.with_state(|state| {
-            let (code, why) = state.step(&step.path, UnitPhase::Apply)?.stage.skipped()?;
-            Some((code, why.to_string()))
-        }))
-    }
-}
-
-/// The end of a run whose proof has not held since a duty.
-pub(crate) fn unproved(log: &RunLog, step: Option<String>, reason: &str) -> RunEnd {
-    let next = format!("check the hosts; to repeat the verification: refloat duty {}", log.run());
-    RunEnd {
-        verdict: Verdict::NeedsAttention,
-        reason: log.redactor().reason(ReasonCode::Unproved, reason),
-        step,
-        next: vec![log.redactor().redact(next)],
-        outputs: outputs::none(log.redactor()),
     }
 }

@@ -2,9 +2,10 @@
 
 use std::fmt::Write as _;
 
+use crate::agreement::agree;
 use crate::guards::NOT_SHOWN;
-use crate::steps::agreement::agree;
-use crate::walk::halt::Halt;
+use crate::preflight::changes::PredictedChange;
+use crate::stop::Halt;
 use refloat_action::check::{CheckDepth, HostEffects, MissingResource, ObservedChanges, Prediction};
 use refloat_action::fleet::Placement;
 use refloat_action::{Action, ActionError, PlaceholderPolicy, PreparedAction, RerunEffect};
@@ -16,8 +17,8 @@ use refloat_plan as plan;
 use refloat_runbook::Step;
 use refloat_template::{EvalError, Value};
 
+use super::Check;
 use super::asking::Asked;
-use super::{Check, PredictedChange};
 
 /// The result of rendering an action at a placement.
 enum Rendered {

@@ -8,8 +8,8 @@ use std::time::Duration;
 use indexmap::IndexMap;
 
 use crate::guards::NOT_SHOWN;
-use crate::operator::prompts::on_failure;
-use crate::walk::halt::Halt;
+use crate::stop::{Halt, on_failure};
+use crate::{outputs, show};
 use refloat_action::check::ObservedChanges;
 use refloat_action::clip;
 use refloat_action::fleet::Placement;
@@ -23,8 +23,6 @@ use refloat_template::Value;
 
 use super::Check;
 use super::symptom::Findings;
-use crate::resume::outputs;
-use crate::steps::show;
 
 /// The context in which guards are judged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

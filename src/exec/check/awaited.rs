@@ -2,7 +2,8 @@
 
 use std::collections::HashSet;
 
-use crate::walk::halt::Halt;
+use crate::position::is_within;
+use crate::stop::Halt;
 use refloat_event::{Forecast, RunState, UncheckedReason};
 use refloat_plan::PlacedStep;
 use refloat_runbook::Step;
@@ -20,7 +21,7 @@ impl Check<'_> {
     ) -> Result<(), Halt> {
         let waiting = self.run.log.with_state(|state| self.waiting(state));
         for &step in steps.iter().filter(|step| step.touches_hosts() || !step.own_guards().is_empty()) {
-            if !waiting.iter().any(|path| super::is_within(&step.path, path)) {
+            if !waiting.iter().any(|path| is_within(&step.path, path)) {
                 continue;
             }
             gaps.retain(|(path, gap, _), _| *path != step.path || *gap != UncheckedReason::UnknownValues);

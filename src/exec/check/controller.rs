@@ -1,10 +1,9 @@
 //! Checks controller steps in a dry run: makes picks, evaluates controller actions, and shows gates without asking.
 
-use crate::evidence;
 use crate::guards::NOT_SHOWN;
-use crate::resume::outputs;
-use crate::steps::inspect::{InspectionArguments, InspectionOutcome};
-use crate::walk::halt::Halt;
+use crate::readings::inspect::{InspectionArguments, InspectionOutcome};
+use crate::stop::Halt;
+use crate::{evidence, outputs};
 use refloat_action::check::ObservedChanges;
 use refloat_action::fleet::Placement;
 use refloat_action::inspect::InspectStep;

@@ -1,28 +1,12 @@
 //! Ends a dry run where a person is needed, so that it only judges the symptom and runs the first looks. An alert starts it.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use crate::cancel::CancelSignal;
-use crate::run::DryRunOptions;
 use refloat_action::RunEnding;
-use refloat_event::{Forecast, RunState};
-use refloat_plan::Plan;
+use refloat_event::Forecast;
 use refloat_runbook::{JudgeKind, Step, StepBody};
-use refloat_transport::Transport;
 
 use super::Check;
-use super::survey::{SurveyError, in_memory};
-
-/// Judges the symptom, and runs the looks before the first gate or change. No journal keeps that.
-pub async fn first_looks(
-    plan: Arc<Plan>,
-    transport: Arc<dyn Transport>,
-    cancel: CancelSignal,
-) -> Result<RunState, SurveyError> {
-    let dry = DryRunOptions { first_looks: true, ..DryRunOptions::default() };
-    Ok(Box::pin(in_memory(plan, dry, transport, cancel)).await?.1)
-}
 
 /// Whether the looks go on after a step that has no answer.
 pub(super) fn only_informs(step: &Step) -> bool {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::preflight::requirements::{RequirementsReport, missing};
-use crate::walk::halt::Halt;
+use crate::stop::Halt;
 use refloat_action::fleet::Placement;
 use refloat_base::reason::Reason;
 use refloat_event::Forecast;

@@ -10,12 +10,11 @@ mod asking;
 mod awaited;
 mod controller;
 mod excuses;
-pub(super) mod first_looks;
+mod first_looks;
 mod hooks;
 mod lacking;
 mod outage;
 pub(super) mod roles;
-pub(super) mod survey;
 mod symptom;
 
 use std::collections::{HashMap, HashSet};
@@ -24,28 +23,31 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use indexmap::IndexMap;
 
+use crate::cancel::CancelSignal;
+use crate::outputs;
+use crate::position::loops::ids_within;
+use crate::position::{WalkPosition, is_within};
+use crate::preflight::changes::{PredictedChange, PredictedChanges};
+use crate::preflight::requirements::UnmetRequirements;
+use crate::run::Run;
+use crate::run::driver::{StepDriver, UnreachableExecutors};
+use crate::stop::{Halt, HaltedStep, RunStop, StopKind};
+use crate::success::StepSuccess;
+use crate::walk::Wanted;
 use refloat_action::check::ObservedChanges;
 use refloat_action::fleet::Placement;
 use refloat_base::BoxFuture;
-use refloat_base::health::Health;
+use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::Redacted;
 use refloat_event::{EventKind, Forecast, RunEnd, RunState, SkipReason, StepOutcome, Unit, Verdict};
 use refloat_journal::JournalError;
-use refloat_plan::{HostValues, StepNeed};
+use refloat_plan::{HostValues, Plan, StepNeed};
 use refloat_runbook::{ReachPolicy, Step, StepBody};
 use refloat_template::{UnknownReason, Value};
-use refloat_transport::ClaimCleanup;
+use refloat_transport::{ClaimCleanup, Transport};
 
-use self::roles::RehearsalRole;
-use super::preflight::changes::{PredictedChange, PredictedChanges};
-use super::preflight::requirements::UnmetRequirements;
-use super::resume::outputs;
-use super::run::{DryRunOptions, Run};
-use super::walk::driver::{StepDriver, StepSuccess, UnreachableExecutors};
-use super::walk::halt::{Halt, HaltedStep, RunStop, StopKind};
-use super::walk::place::{WalkPosition, is_within};
-use super::walk::{Wanted, ids_within};
+use roles::RehearsalRole;
 
 /// Codes whose subject defaults to the step.
 const OF_ONE_STEP: [ReasonCode; 5] = [
@@ -110,6 +112,35 @@ impl Foresight {
     }
 }
 
+/// Options of a dry run.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
+pub struct DryRunOptions {
+    /// Expects the outage now: an absent symptom refuses the run.
+    pub now: bool,
+    /// Also records the requests that a run would send.
+    pub explain: bool,
+    /// Records the values of probes whole, however long they are.
+    pub whole_values: bool,
+    /// Ends before the first gate or change, and where a run would end.
+    pub first_looks: bool,
+    /// Why a run would be refused on this machine, before it asks any host.
+    pub refused: Vec<Reason<String>>,
+    /// The findings of the runbook's survey.
+    pub diagnosis: Option<DiagnosedState>,
+    /// The params that `rehearse` set.
+    pub rehearsed: Vec<String>,
+    pub roles: RehearsalRole,
+    /// Receives the outputs at the end. Unlike the journal, it distinguishes unknown values from strings.
+    pub outputs: Arc<OnceLock<Value>>,
+}
+
+/// Makes a dry run that no journal keeps, and returns its end and its state. The engine lends it for further rehearsals.
+pub(crate) type InMemoryCheck =
+    fn(Arc<Plan>, DryRunOptions, Arc<dyn Transport>, CancelSignal) -> BoxFuture<'static, InMemoryResult>;
+
+pub(crate) type InMemoryResult = Result<(RunEnd, RunState), Box<dyn std::error::Error + Send + Sync>>;
+
 /// The driver that predicts steps.
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub(super) struct DryRun {
@@ -124,10 +155,11 @@ pub(super) struct DryRun {
     roles: RehearsalRole,
     outputs: Arc<OnceLock<Value>>,
     foresight: Mutex<Foresight>,
+    in_memory: InMemoryCheck,
 }
 
 impl DryRun {
-    pub(super) fn new(dry: DryRunOptions) -> Self {
+    pub(super) fn new(dry: DryRunOptions, in_memory: InMemoryCheck) -> Self {
         let foresight = Foresight {
             changes: PredictedChanges::default(),
             paused: PredictedChanges::default(),
@@ -148,6 +180,7 @@ impl DryRun {
             roles: dry.roles,
             outputs: dry.outputs,
             foresight: Mutex::new(foresight),
+            in_memory,
         }
     }
 
@@ -297,6 +330,15 @@ impl StepDriver for DryRun {
             }
             Ok(false)
         })
+    }
+
+    fn walk_again<'a>(
+        &'a self,
+        run: &'a Run,
+        at: &'a WalkPosition,
+        step: &'a Step,
+    ) -> BoxFuture<'a, Result<(), HaltedStep>> {
+        Box::pin(run.step(at, step))
     }
 
     fn finish<'a>(&'a self, run: &'a Run, at: &'a WalkPosition) -> BoxFuture<'a, Result<(), HaltedStep>> {

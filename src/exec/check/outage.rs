@@ -7,7 +7,7 @@ use std::collections::{HashMap, HashSet};
 use indexmap::{IndexMap, IndexSet};
 
 use crate::preflight::lack::{EarlierRemedy, PreflightAnswers, StepObstacle, lacks};
-use crate::walk::halt::Halt;
+use crate::stop::Halt;
 use refloat_action::PreparedAction;
 use refloat_action::check::{MissingResource, Prediction};
 use refloat_action::guard::Guard;

@@ -3,8 +3,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use crate::run::DryRunOptions;
-use crate::walk::halt::Halt;
+use crate::stop::Halt;
 use refloat_action::fleet::Placement;
 use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -14,7 +13,7 @@ use refloat_plan::{Plan, StepNeed};
 use refloat_runbook::JudgeKind;
 
 use super::asking::Asked;
-use super::{Check, survey};
+use super::{Check, DryRunOptions};
 
 /// The outage of `rehearse`, on other hosts.
 #[derive(Clone, Debug)]
@@ -112,9 +111,7 @@ impl Check<'_> {
             roles: RehearsalRole::Other(met),
             ..DryRunOptions::default()
         };
-        match Box::pin(survey::in_memory(plan, dry, Arc::clone(&self.run.hosts.transport), self.run.cancel.clone()))
-            .await
-        {
+        match (self.dry.in_memory)(plan, dry, Arc::clone(&self.run.hosts.transport), self.run.cancel.clone()).await {
             Ok((closed, state)) => match Found::all(&state) {
                 all if all.is_empty() && state.ready() != Some(true) => failed(closed.reason.draft()),
                 all => all,

@@ -3,7 +3,7 @@
 use indexmap::{IndexMap, IndexSet};
 
 use crate::guards::partial::advice;
-use crate::walk::halt::Halt;
+use crate::stop::Halt;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_event::{Forecast, NoteCode, SymptomHosts};
 use refloat_runbook::Step;

@@ -2,23 +2,27 @@
 //! executes it. The command line, tests and drills all go this way.
 
 mod error;
-pub(crate) mod neighbours;
 mod replacement;
 mod resumable;
 mod resumption;
 mod session;
-mod stored;
+pub(crate) mod survey;
 
 use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 
-pub use error::EngineError;
-pub use resumable::ResumableRun;
-pub use resumption::{MarkedOutcome, ResumeRequest, Resumption};
-pub use session::{ClaimedRun, RunSession, SessionWiring};
-pub use stored::StoredRun;
-
+use crate::after::duty::{DutyRequest, close_duties, serve_duties};
+use crate::check::{DryRun, DryRunOptions};
+use crate::closing::DutyResult;
+use crate::decide::memory::ResumeOptions;
+use crate::execute::{execute, execute_with};
+use crate::head_start;
+use crate::other_runs::OtherRuns;
+use crate::run::RunSetup;
+use crate::runbook_lock::{self, RunbookLock};
+use crate::stored_run::StoredRun;
+use crate::undo_request::{UndoResult, discard, undo_run};
 use refloat_base::clock::{Clock, SystemClock};
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
@@ -29,19 +33,15 @@ use refloat_event::{
     BlobRef, Commit, Duty, PlannedStep, RunEnd, RunHeader, RunMode, RunOrigin, RunState, RunTakeover, Verdict, WORDING,
 };
 use refloat_journal::{Journal, JournalError, JournalLocation, ListFilter, RunStatus};
-use refloat_plan::{Plan, RunFacts, RunScope};
+use refloat_plan::{self as plan, Plan, RunFacts, RunScope};
 use refloat_transport::Link;
 
-use super::after::duty::{DutyRequest, DutyResult, close_duties, serve_duties};
-use super::head_start;
-use super::locks::runbook::{self, RunbookLock};
-use super::resume::memory::ResumeOptions;
-use super::run::{DryRunOptions, RunSetup};
-use super::undo::{UndoResult, discard, undo_run};
-use super::walk::execute::execute;
-
-use neighbours::OtherRuns;
 use replacement::Successor;
+
+pub use error::EngineError;
+pub use resumable::ResumableRun;
+pub use resumption::{MarkedOutcome, ResumeRequest, Resumption};
+pub use session::{ClaimedRun, RunSession, SessionWiring};
 
 /// Starts and continues the runs of a journal.
 pub struct Engine {
@@ -133,7 +133,9 @@ impl Engine {
         mut dry: DryRunOptions,
     ) -> Result<RunSession<RunEnd>, EngineError> {
         let claimed = self.begin(plan, new, Some(&mut dry)).await?;
-        Ok(claimed.session("check", |setup| Box::pin(execute(RunSetup { dry, ..setup }))))
+        let hosts = plan::touched_in_outage(&claimed.plan, &dry.rehearsed);
+        let driver = DryRun::new(dry, survey::rehearse);
+        Ok(claimed.session("check", |setup| Box::pin(execute_with(setup, Box::new(driver), hosts))))
     }
 
     /// Takes the head start of a run that may follow, over these links.
@@ -217,7 +219,7 @@ impl Engine {
         if run.state.header().drill {
             return Ok(run);
         }
-        let Some(locks) = runbook::recorded(plan) else { return Ok(run) };
+        let Some(locks) = runbook_lock::recorded(plan) else { return Ok(run) };
         let process = self.resumed(RunTakeover::DUTY, None, &Redactor::default());
         if replacement::update(&self.journal, &run.id, &locks, process).await? {
             return Ok(StoredRun::read(&self.journal, run.id).await?);
@@ -253,7 +255,7 @@ impl Engine {
 
     async fn lock(&self, plan: &Arc<Plan>, run: &RunId) -> Result<Option<RunbookLock>, EngineError> {
         let Some(locks) = &self.locks else { return Ok(None) };
-        runbook::lock(plan, locks, run).await.map(Some).map_err(EngineError::Lock)
+        runbook_lock::lock(plan, locks, run).await.map(Some).map_err(EngineError::Lock)
     }
 
     /// Records the first event of a run, or of a dry run.
@@ -270,7 +272,7 @@ impl Engine {
         let diagnosis = dry.as_ref().and_then(|dry| dry.diagnosis.as_ref());
         let diagnosis = diagnosis.map(|found| found.map(|text| redactor.redact(text)));
         if let (Some(dry), Some(locks)) = (dry, &self.locks) {
-            dry.refused.extend(runbook::locked(&plan, locks).await);
+            dry.refused.extend(runbook_lock::locked(&plan, locks).await);
         }
         let run = match id {
             Some(id) => id,
@@ -324,7 +326,7 @@ impl Engine {
             drill,
             approvers,
             diagnosis,
-            locks: if drill { None } else { lock.as_ref().and_then(|_| runbook::recorded(&plan)) },
+            locks: if drill { None } else { lock.as_ref().and_then(|_| runbook_lock::recorded(&plan)) },
         };
         let successor = self.successor(&opened);
         let log = self.journal.with(redactor).begin(opened, &plan.stored).await?;

@@ -4,14 +4,13 @@
 //! host, or owes it work of its own, the old duty could stop a server that is needed now. It is closed in the events of its own
 //! run, so every list agrees, and it is opened again if the later run is undone.
 
-use crate::after::duty::record_duties;
+use crate::closing::record_duties;
+use crate::stored_run::StoredRun;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_event::{Duty, EventKind, HeldLocks, RunHeader, RunState, RunTakeover};
 use refloat_journal::{Journal, JournalError};
 use refloat_runbook::RiskLevel;
-
-use super::stored::StoredRun;
 
 /// Updates the duties of earlier runs. It is made for a run that may replace some.
 pub(super) struct Successor {

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use crate::stored_run::{StoredRun, is_wanted};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{RunMode, RunState, Verdict};
+use refloat_event::{Duty, RunMode, RunState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{Journal, RunStatus, RunSummary};
 
@@ -123,4 +124,16 @@ fn can_resume(summary: &RunSummary) -> Result<Option<Verdict>, EngineError> {
         RunStatus::Closed(verdict) => return Ok(Some(verdict)),
     };
     Err(error(summary.run().clone()))
+}
+
+impl StoredRun {
+    /// The open duties with these names or hosts; all of them without a name. The name of a replaced duty is no mistake.
+    pub fn duties(&self, wanted: &[String]) -> Result<Vec<Duty>, EngineError> {
+        let open = || self.state.open_duties();
+        let is_known = |name: &str| open().chain(self.replaced(wanted)).any(|duty| duty.is_called(name));
+        if let Some(name) = wanted.iter().find(|name| !is_known(name)) {
+            return Err(EngineError::NoDuty { name: name.clone(), open: open().map(Duty::name).collect() });
+        }
+        Ok(open().filter(|duty| is_wanted(duty, wanted)).cloned().collect())
+    }
 }

@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::resume::memory::ResumeOptions;
-use crate::walk::place::is_within;
+use crate::decide::memory::ResumeOptions;
+use crate::position::is_within;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;

@@ -8,12 +8,13 @@ use tracing::{Instrument as _, debug_span};
 
 use crate::cancel::{CancelSignal, Canceller};
 use crate::hook::{IdleHook, StepHook};
-use crate::locks::runbook::RunbookLock;
 use crate::operator::answer::answer;
 use crate::operator::remote::RemoteOperator;
 use crate::operator::{Operator, PromptPolicy};
-use crate::run::{DryRunOptions, RunSetup};
-use crate::walk::execute::JournalBreakdown;
+use crate::other_runs::OtherRuns;
+use crate::run::RunSetup;
+use crate::runbook_lock::RunbookLock;
+use crate::stop::JournalBreakdown;
 use refloat_base::clock::Clock;
 use refloat_base::{BoxFuture, task};
 use refloat_event::RunState;
@@ -21,7 +22,6 @@ use refloat_journal::RunLog;
 use refloat_plan::{Plan, RunFacts};
 use refloat_transport::Transport;
 
-use super::neighbours::OtherRuns;
 use super::replacement::Successor;
 
 /// Timeout for answering a pending request after the run has ended.
@@ -105,7 +105,6 @@ impl<T> RunSession<T> {
         let ended_log = log.clone();
         let again = None;
         let takeover = None;
-        let dry = DryRunOptions::default();
         let setup = RunSetup {
             plan,
             log,
@@ -117,7 +116,6 @@ impl<T> RunSession<T> {
             hook,
             again,
             takeover,
-            dry,
             asking,
             neighbours,
         };

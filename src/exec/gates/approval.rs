@@ -11,13 +11,13 @@ use indexmap::{IndexMap, IndexSet};
 use tokio::time::Instant;
 
 use crate::cancel::{CancelLevel, CancelSignal};
+use crate::decide::skip::SkippedSteps;
 use crate::guards::NOT_SHOWN;
 use crate::operator::{ApproverCall, ApproverView, AuthenticatedUser, Ballot, NoApprovers, Operator, VoteError};
-use crate::resume::outputs;
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::WalkPosition;
-use crate::walk::progress::LoopItems;
-use crate::walk::skip::SkippedSteps;
+use crate::outputs;
+use crate::position::WalkPosition;
+use crate::position::loops::LoopItems;
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::seconds;
 use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::walk::place::WalkPosition;
-use crate::walk::skip::SkippedSteps;
+use crate::decide::skip::SkippedSteps;
+use crate::position::WalkPosition;
 use refloat_base::secret::{MASK, Redacted};
 use refloat_base::words::clip;
 use refloat_event::{QuestionKind, RunHeader, RunState, UnitPhase};

@@ -5,13 +5,25 @@ pub(super) mod approval;
 pub mod approval_socket;
 pub(super) mod briefing;
 mod fit;
-mod own_question;
 pub(super) mod parts;
 
 use std::time::Duration;
 
 use indexmap::IndexSet;
 
+use crate::cancel::{CancelLevel, CancelSignal};
+use crate::decide::memory::{ResumeMemory, last_units};
+use crate::decide::skip::SkipCause;
+use crate::guards::{Guards, NOT_SHOWN};
+use crate::operator::{ExpectedAnswer, Operator, OperatorQuestion, OperatorReply};
+use crate::position::WalkPosition;
+use crate::preflight::Preflight;
+use crate::progress::SharedHostSet;
+use crate::progress::gaps::{WaitGaps, WaitReason};
+use crate::stop::{Halt, RunStop, StopKind};
+use crate::success::StepSuccess;
+use crate::units::values::set_outputs;
+use crate::{markdown, outputs};
 use refloat_action::guard::GuardJudgement;
 use refloat_action::{ControllerOutcome, PlaceholderPolicy};
 use refloat_base::reason::ReasonCode;
@@ -22,21 +34,6 @@ use refloat_plan::HostValues;
 use refloat_runbook::{ANSWER, Approvers, Gate, GateInput, RiskLevel, Step, as_typed};
 use refloat_template::{EvalError, RenderedText, Value};
 use refloat_view::{BlastRadius, QuestionParts};
-
-use super::cancel::CancelSignal;
-use super::guards::{Guards, NOT_SHOWN};
-use super::markdown;
-use super::operator::{ExpectedAnswer, Operator, OperatorQuestion, OperatorReply};
-use super::preflight::Preflight;
-use super::recheck::gaps::{WaitGaps, WaitReason};
-use super::resume::memory::{ResumeMemory, last_units};
-use super::resume::outputs;
-use super::steps::controller::set_outputs;
-use super::walk::driver::StepSuccess;
-use super::walk::halt::{Halt, RunStop, StopKind};
-use super::walk::place::WalkPosition;
-use super::walk::progress::SharedHostSet;
-use super::walk::skip::SkipCause;
 
 use approval::{ApprovalRequest, VoteCollector};
 use parts::AddedLines;
@@ -225,7 +222,7 @@ impl Gates<'_> {
         remarks.into_iter().filter(move |_| is_destructive)
     }
 
-    fn consequences(&self, blast: &BlastRadius) -> Vec<String> {
+    pub(crate) fn consequences(&self, blast: &BlastRadius) -> Vec<String> {
         [self.log.with_state(|state| briefing::changes(blast, state.header())), blast.losses()].concat()
     }
 
@@ -317,7 +314,7 @@ impl Gates<'_> {
         };
         let opened = tokio::select! {
             opened = reply => opened?,
-            () = self.cancel.reached(crate::CancelLevel::NoNewWork) => {
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
                 return Err(RunStop::cancelled("cancelled at the question").into());
             }
         };

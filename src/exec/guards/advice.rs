@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::guard::GuardTruth;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{NoteCode, RunState, SkipReason, StepOutcome, StepStage, UnitPhase};

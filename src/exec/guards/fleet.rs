@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::hosts::Hosts;
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
 use refloat_action::StepLogin;
 use refloat_action::fleet::{Fleet, NoLink, Placement};
 use refloat_base::BoxFuture;

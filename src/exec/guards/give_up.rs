@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use crate::walk::halt::{RunStop, StopKind};
+use crate::stop::{RunStop, StopKind};
 use refloat_action::ServiceChange;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::{Reason, ReasonCode};

@@ -8,8 +8,7 @@ use std::time::Duration;
 use serde_json::Value as Json;
 use tokio::time::{Instant, sleep};
 
-use super::{Guards, against};
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardJudgement;
 use refloat_action::probe::Probe;
@@ -17,6 +16,8 @@ use refloat_action::seconds;
 use refloat_base::sync::Mutex;
 use refloat_base::task::join_all;
 use refloat_runbook::Step;
+
+use super::{Guards, against};
 
 /// The longest pause between two readings.
 const READ_EVERY: Duration = Duration::from_secs(5);

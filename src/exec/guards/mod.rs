@@ -14,6 +14,12 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use tokio::time::Instant;
 
+use crate::cancel::CancelSignal;
+use crate::evidence::with_evidence;
+use crate::hosts::Hosts;
+use crate::position::{WalkPosition, when};
+use crate::progress::{SharedHostSet, StartedServices};
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::fleet::Placement;
 use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
 use refloat_action::probe::FOR_AUTHOR;
@@ -24,14 +30,6 @@ use refloat_event::{EventKind, GuardVerdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::{HostValues, Plan};
 use refloat_runbook::{JudgeKind, Step, StepBody};
-
-use super::cancel::CancelSignal;
-use super::evidence::with_evidence;
-use super::hosts::Hosts;
-use super::walk::halt::{Halt, RunStop, StopKind};
-use super::walk::place::WalkPosition;
-use super::walk::progress::{SharedHostSet, StartedServices};
-use super::walk::when;
 
 use fleet::StepFleet;
 

@@ -1,8 +1,7 @@
 //! `check_stopped`: a stop guards the later changes in its group, until the run starts the service.
 
-use super::{Guards, failures};
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::{WalkPosition, is_within};
+use crate::position::{WalkPosition, is_within};
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::ServiceAction;
 use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardTruth;
@@ -11,6 +10,8 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::task::join_all;
 use refloat_event::{RunState, UnitPhase};
 use refloat_runbook::{Step, StepBody};
+
+use super::{Guards, failures};
 
 fn service(step: &Step) -> Option<&ServiceAction> {
     if let StepBody::Action(action) = &step.body { action.as_service() } else { None }

@@ -1,7 +1,7 @@
 //! Makes a symptom unknown if no host could be asked. Treating it as absent would report an outage as healthy.
 
-use crate::walk::halt::{RunStop, StopKind};
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
+use crate::stop::{RunStop, StopKind};
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, GuardTruth, ObservationText};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::Selector;

@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::limit::WaitLimit;
 use crate::cancel::CancelLevel;
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::guard::{Guard, GuardJudgement, GuardTruth};
 use refloat_action::seconds;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -15,6 +14,7 @@ use refloat_base::task::join_all;
 use refloat_runbook::{Step, Wait};
 
 use super::give_up::awaits_lost_host;
+use super::limit::WaitLimit;
 use super::{Guards, against, failures};
 
 /// Polling interval of `done_when` after an action.

@@ -1,6 +1,6 @@
 //! Closes the record of a run on a host for a person, who needs no journal of that run.
 
-use super::record::UnfinishedRun;
+use crate::host_record::UnfinishedRun;
 use refloat_base::ids::RunId;
 use refloat_transport::{ClaimCleanup, Link, LinkError, LockResult, LockTicket};
 

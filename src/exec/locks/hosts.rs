@@ -6,10 +6,11 @@ use std::fmt::Write as _;
 use std::sync::atomic::Ordering;
 
 use crate::hosts::{Hosts, may_lock};
-use crate::operator::prompts::Prompts;
+use crate::position::WalkPosition;
 use crate::preflight::Preflight;
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::WalkPosition;
+use crate::prompts::Prompts;
+use crate::runbook_lock;
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::task::join_all;
@@ -42,7 +43,7 @@ pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claim
 
 /// The hosts that may have the record of a run.
 pub(crate) fn with_record<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = HostName> + use<'a> {
-    let shares = super::runbook::has_lock(plan);
+    let shares = runbook_lock::has_lock(plan);
     let reached = state.hosts().iter().filter(move |(_, status)| shares && matches!(status, HostStatus::Reached(_)));
     reached.map(|(host, _)| host.as_str().into())
 }

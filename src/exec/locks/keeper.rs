@@ -8,13 +8,14 @@ use std::time::Duration;
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::timeout;
 
-use super::hosts::HostLocks;
-use super::record::{RecordedPause, UnfinishedRun, predecessors};
+use crate::host_record::{RecordedPause, UnfinishedRun, predecessors};
 use refloat_base::hooks::{HookMoment, is_hook};
 use refloat_base::task::join_all;
 use refloat_event::{InheritedPause, NoteCode, RunState};
 use refloat_journal::JournalError;
 use refloat_transport::{ClaimCleanup, Link, RunRecord};
+
+use super::hosts::HostLocks;
 
 /// The longest wait for a host to read or keep a record.
 const RECORD: Duration = Duration::from_secs(3);

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
 use crate::cancel::{CancelLevel, Canceller};
-use crate::units::last_line::live_output;
 use refloat_event::NoteCode;
 use refloat_journal::{JournalError, RunLog, RunRequest, RunRequestAnswer, RunRequestKind};
 
 use super::Ballot;
+use super::live_output::live_output;
 use super::remote::{RemoteError, RemoteOperator};
 
 /// Answers requests until the run is `done` or its journal is broken. A request that ends the run still gets its answer. If

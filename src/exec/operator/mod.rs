@@ -1,7 +1,7 @@
 //! The interface to the person who answers questions. Terminals, command-line options and tests implement it.
 
 pub(super) mod answer;
-pub(super) mod prompts;
+mod live_output;
 pub(super) mod remote;
 
 use std::sync::Arc;

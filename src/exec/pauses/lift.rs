@@ -2,21 +2,22 @@
 
 use indexmap::IndexMap;
 
-use super::duties::HookDuties;
-use super::holds::{self, Hold};
-use super::{Setback, is_silence};
-use crate::after::duty::DutyResult;
 use crate::cancel::{CancelLevel, CancelSignal};
-use crate::engine::neighbours::OtherPause;
+use crate::closing::DutyResult;
+use crate::decide::holds::{self, Hold};
+use crate::decide::hook_duties::HookDuties;
+use crate::other_runs::OtherPause;
+use crate::position::WalkPosition;
 use crate::run::Run;
-use crate::walk::halt::StopKind;
-use crate::walk::place::WalkPosition;
+use crate::stop::StopKind;
 use refloat_base::hooks::{self, HookMoment};
 use refloat_base::ids::RunId;
 use refloat_event::{Duty, RunState, UnitPhase, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_runbook::Step;
+
+use super::{Setback, is_silence};
 
 /// The end of one host's pause.
 enum Fate<'a> {

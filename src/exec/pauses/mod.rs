@@ -6,17 +6,14 @@
 //!
 //! A paused host has an open duty from the start of its pause, so the journal knows of it whatever ends the process.
 
-pub(crate) mod duties;
-pub(crate) mod holds;
 mod lift;
 
-use std::collections::HashMap;
-
+use crate::closing::conclusion;
+use crate::decide::holds;
+use crate::position::when::{self, WhenResult};
+use crate::position::{RedoWork, WalkPosition, is_within};
 use crate::run::Run;
-use crate::walk::conclusion::conclusion;
-use crate::walk::halt::{Halt, HaltedStep, RunStop, StopKind};
-use crate::walk::place::{RedoWork, WalkPosition, is_within};
-use crate::walk::when::{self, WhenResult};
+use crate::stop::{Halt, HaltedStep, RunStop, StopKind};
 use refloat_base::hooks::{self, HookMoment};
 use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, NoteCode, RunEnd, RunState, UnitPhase, Verdict};
@@ -24,9 +21,6 @@ use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_plan::{self as plan, CurrentItems};
 use refloat_runbook::Step;
-
-/// The pauses that this process has tried, by step and host. False: the host was silent.
-pub(crate) type TriedPauses = tokio::sync::Mutex<HashMap<(String, String), bool>>;
 
 /// A step of a hook has stopped on these hosts.
 struct Setback {

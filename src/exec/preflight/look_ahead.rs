@@ -8,11 +8,10 @@ use std::sync::atomic::Ordering;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::steps::agreement::collision;
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::nobody::how_to_skip;
-use crate::walk::place::{WalkPosition, is_within};
-use crate::walk::progress::changes;
+use crate::agreement::collision;
+use crate::decide::changes::changes;
+use crate::position::{WalkPosition, is_within};
+use crate::stop::{Halt, RunStop, StopKind, how_to_skip};
 use refloat_action::check::{CheckDepth, Prediction};
 use refloat_action::{ActionError, PreparedAction};
 use refloat_base::reason::{Reason, ReasonCode};

@@ -1,7 +1,8 @@
 //! Checks before the first change: passwords ([`privilege`]), the requirements and predictions of later steps
-//! ([`requirements`], [`look_ahead`]), and the work of earlier processes ([`super::units::host_records`]).
+//! ([`requirements`], [`look_ahead`]), and the work of earlier processes ([`earlier_work`]).
 
 pub(super) mod changes;
+mod earlier_work;
 pub(super) mod lack;
 pub(super) mod look_ahead;
 pub(super) mod privilege;
@@ -9,20 +10,20 @@ pub(super) mod requirements;
 
 use std::collections::HashSet;
 
+use crate::cancel::CancelSignal;
+use crate::decide::memory::ResumeMemory;
+use crate::decide::skip::SkippedSteps;
+use crate::guards::Guards;
+use crate::hosts::Hosts;
+use crate::position::WalkPosition;
+use crate::position::loops::LoopItems;
+use crate::progress::SharedHostSet;
 use refloat_base::clock::Clock;
 use refloat_base::sync::Mutex;
 use refloat_event::UnitPhase;
 use refloat_journal::RunLog;
 use refloat_plan::Plan;
 use refloat_runbook::Step;
-
-use super::cancel::CancelSignal;
-use super::guards::Guards;
-use super::hosts::Hosts;
-use super::resume::memory::ResumeMemory;
-use super::walk::place::WalkPosition;
-use super::walk::progress::{LoopItems, SharedHostSet};
-use super::walk::skip::SkippedSteps;
 
 /// Checks hosts before a run changes them.
 pub(super) struct Preflight<'a> {

@@ -6,9 +6,9 @@ use std::sync::atomic::Ordering;
 use indexmap::IndexSet;
 
 use crate::cancel::CancelLevel;
-use crate::locks::runbook;
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
+use crate::runbook_lock;
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_base::reason::Reason;
 use refloat_base::task::join_all;
 use refloat_event::{RunState, UnitState};
@@ -34,7 +34,7 @@ impl<'a> Preflight<'a> {
         let tried = join_all(users.into_iter().map(|(host, user)| async move {
             let link = self.hosts.link(&host)?;
             let Err(error) = link.become_user(&user).await else {
-                if user == "root" && self.plan.inventory.host(&host).is_some() && runbook::has_lock(self.plan) {
+                if user == "root" && self.plan.inventory.host(&host).is_some() && runbook_lock::has_lock(self.plan) {
                     self.hosts.shares_lock.store(true, Ordering::SeqCst);
                     link.share_lock();
                 }

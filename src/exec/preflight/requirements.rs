@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::walk::halt::RunStop;
+use crate::stop::RunStop;
 use refloat_action::check::MissingResource;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::task::join_all;

@@ -5,15 +5,11 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use super::Recheck;
-use super::copy_names::{makes_folder, makes_source, uses_copy};
-use super::gaps::LONG;
-use super::grounds::{Ground, opening};
-use super::verdict::{Doubt, Finding};
+use crate::decide::attempt::Attempt;
+use crate::position::{RedoWork, WalkPosition};
+use crate::progress::gaps::LONG;
 use crate::run::Run;
-use crate::units::Attempt;
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::{RedoWork, WalkPosition};
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::ServiceAction;
 use refloat_action::guard::Guard;
 use refloat_base::reason::ReasonCode;
@@ -21,6 +17,11 @@ use refloat_event::{Outcome, RunState, Unit, UnitPhase, UnitState};
 use refloat_plan::HostValues;
 use refloat_runbook::{Step, StepBody};
 use refloat_template::AnyText;
+
+use super::Recheck;
+use super::copy_names::{makes_folder, makes_source, uses_copy};
+use super::grounds::{Ground, opening};
+use super::verdict::{Doubt, Finding};
 
 /// The last copy that a backup has made on a host, before a gap.
 pub(super) struct OldCopy {
@@ -239,7 +240,7 @@ impl<'a> Recheck<'a> {
         let place = run.progress.loops.place_of(self.at, step, self.at.scope.index());
         let place = place.back_at(step, &pass, &units.keys().map(Unit::host).collect::<Vec<_>>());
         let redo = RedoWork { steps: [step.path.clone()].into(), units, copies: Some(copies), ..RedoWork::default() };
-        Box::pin(run.step(&place.doing_again(redo), step)).await.map_err(|(_, halt)| halt)
+        run.driver.walk_again(run, &place.doing_again(redo), step).await.map_err(|(_, halt)| halt)
     }
 
     fn not_saved(&self, backup: &Step, halt: Halt) -> Halt {

@@ -4,9 +4,7 @@ use std::sync::OnceLock;
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::Recheck;
-use super::grounds::Ground;
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
 use refloat_action::check::{EffectReach, HostEffects};
 use refloat_action::fleet::Placement;
 use refloat_action::probe::{Probe, ProbeKind};
@@ -14,6 +12,9 @@ use refloat_event::{Outcome, RunState, StepOutcome, UnitPhase, UnitState};
 use refloat_plan::HostValues;
 use refloat_runbook::{Gate, GateInput, Step, StepBody};
 use refloat_template::{Plain, Text};
+
+use super::Recheck;
+use super::grounds::Ground;
 
 /// The author of a difference between two readings. The later variants outweigh the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,13 +1,14 @@
 //! Judges earlier choices again: the hosts of a `pick`, and the `when` and `for_each` of an irreversible change.
 
+use crate::position::when;
+use refloat_plan::CurrentItems;
+use refloat_runbook::Pick;
+use refloat_template::Value;
+
 use super::Recheck;
 use super::blame::Blame;
 use super::grounds::Ground;
 use super::verdict::{Doubt, Finding};
-use crate::walk::when;
-use refloat_plan::CurrentItems;
-use refloat_runbook::Pick;
-use refloat_template::Value;
 
 impl<'a> Recheck<'a> {
     /// Doubts a pick that would now leave out one of its hosts.

@@ -2,14 +2,15 @@
 
 use indexmap::IndexMap;
 
-use super::Recheck;
-use super::readings::keep;
-use crate::walk::place::WalkPosition;
-use crate::walk::when::{self, WhenResult};
+use crate::position::WalkPosition;
+use crate::position::when::{self, WhenResult};
 use refloat_action::PlaceholderPolicy;
 use refloat_inventory::HostName;
 use refloat_plan::{self as plan, CurrentItems, HostValues};
 use refloat_runbook::{Step, StepBody};
+
+use super::Recheck;
+use super::readings::keep;
 
 /// What a step does: each of its hosts and items, with the rendered action.
 type Effects = Vec<(Option<String>, String)>;

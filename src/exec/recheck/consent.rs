@@ -4,17 +4,17 @@
 
 use indexmap::IndexSet;
 
-use super::Recheck;
-use super::grounds::Ground;
-use super::verdict::{Finding, Loss};
 use crate::gates::given_up;
-use crate::walk::place::WalkPosition;
-use crate::walk::when;
+use crate::position::{WalkPosition, when};
 use refloat_inventory::HostName;
 use refloat_plan::HostValues;
 use refloat_runbook::{Gate, GateInput, Step};
 use refloat_template::{EvalError, Text};
 use refloat_view::QuestionParts;
+
+use super::Recheck;
+use super::grounds::Ground;
+use super::verdict::{Finding, Loss};
 
 /// A confirmation as it reads at some time.
 #[derive(Default)]

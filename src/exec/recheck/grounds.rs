@@ -3,15 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::gaps::INTERRUPTED;
-use super::{Recheck, blame};
-use crate::walk::halt::Halt;
-use crate::walk::place::WalkPosition;
-use crate::walk::progress::changes;
+use crate::decide::changes::changes;
+use crate::position::WalkPosition;
+use crate::progress::gaps::INTERRUPTED;
+use crate::stop::Halt;
 use refloat_action::guard::GuardTruth;
 use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
 use refloat_runbook::{JudgeKind, Runbook, Step, StepBody, UseStep, expressions_of, is_live, names_in};
 use refloat_template::{AnyText, Expr};
+
+use super::{Recheck, blame};
 
 /// The age from which an inspection is repeated. It takes long, and an answer that comes sooner leaves it about as new.
 const INSPECT_AFTER: Duration = Duration::from_secs(2);

@@ -1,18 +1,19 @@
 //! Judges earlier guards again. One with a probe asks anew, and compares with the recorded values. Any other gets new readings.
 
-use super::Recheck;
-use super::blame::{Blame, Change, describe};
-use super::grounds::{Ground, opening};
-use super::verdict::{Doubt, Finding};
 use crate::guards::{failures, no_longer_holds, unmet_code};
-use crate::resume::outputs::HIDDEN;
-use crate::walk::halt::Halt;
-use crate::walk::place::WalkPosition;
-use crate::walk::{hosts_with, when};
+use crate::outputs::HIDDEN;
+use crate::position::loops::hosts_with;
+use crate::position::{WalkPosition, when};
+use crate::stop::Halt;
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardTruth};
 use refloat_base::task::join_all;
 use refloat_event::UnitPhase;
 use refloat_runbook::{JudgeKind, ReachPolicy, Step, StepBody, is_live};
+
+use super::Recheck;
+use super::blame::{Blame, Change, describe};
+use super::grounds::{Ground, opening};
+use super::verdict::{Doubt, Finding};
 
 /// A judgement, with its guard and the place at which it was made.
 struct Judged<'a> {

@@ -1,7 +1,7 @@
 //! Judges again what has allowed a change, if the run was interrupted or has waited for a person since.
 //!
 //! The *grounds* of a change are the guards, confirmations, picks and backups before it, back to the last point of no return.
-//! After a [gap](gaps), a destructive run judges them before its next change, as long as an irreversible one is to come. Any other
+//! After a [gap](crate::progress::gaps), a destructive run judges them before its next change, as long as an irreversible one is to come. Any other
 //! resumed run judges only its symptoms, and only while none of its changes stands.
 //!
 //! New readings decide whether the run goes on. Its steps still use the values to which the operator has agreed, so a
@@ -13,16 +13,15 @@ mod choices;
 mod coming;
 mod consent;
 mod copy_names;
-pub(crate) mod gaps;
 mod grounds;
 mod guards;
 mod readings;
 mod symptom;
 mod verdict;
 
+use crate::position::{WalkPosition, is_within};
 use crate::run::Run;
-use crate::walk::halt::{Halt, RunStop};
-use crate::walk::place::{WalkPosition, is_within};
+use crate::stop::{Halt, RunStop};
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
 use refloat_base::task::join_all;

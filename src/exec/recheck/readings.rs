@@ -2,13 +2,10 @@
 
 use indexmap::IndexMap;
 
-use super::Recheck;
-use super::grounds::{Ground, opening};
-use crate::resume::outputs;
-use crate::steps::inspect::InspectionArguments;
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::WalkPosition;
-use crate::walk::when;
+use crate::outputs;
+use crate::position::{WalkPosition, when};
+use crate::readings::inspect::InspectionArguments;
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::ControllerAction;
 use refloat_action::inspect::InspectStep;
 use refloat_action::probe::Probe;
@@ -16,6 +13,9 @@ use refloat_base::task::join_all;
 use refloat_plan::HostValues;
 use refloat_runbook::{Step, StepBody};
 use refloat_template::Value;
+
+use super::Recheck;
+use super::grounds::{Ground, opening};
 
 impl Recheck<'_> {
     /// Repeats the aged readings of these grounds, all at once, and each once after a gap.

@@ -7,13 +7,12 @@ use std::time::Duration;
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::{Instant, sleep_until};
 
-use super::Recheck;
 use crate::cancel::CancelLevel;
-use crate::resume::memory::listed_in;
+use crate::decide::memory::listed_in;
+use crate::position::loops::hosts_with;
+use crate::position::{WalkPosition, when};
 use crate::run::Run;
-use crate::walk::halt::RunStop;
-use crate::walk::place::WalkPosition;
-use crate::walk::{hosts_with, when};
+use crate::stop::RunStop;
 use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
 use refloat_action::seconds;
 use refloat_base::patience::stretch;
@@ -24,6 +23,8 @@ use refloat_journal::JournalError;
 use refloat_plan::{CurrentItems, RunScope};
 use refloat_runbook::{ReachPolicy, Step, StepBody, SymptomClearing, is_live};
 use refloat_text::built_in;
+
+use super::Recheck;
 
 /// The time limit for asking one symptom once.
 const ANSWER_WITHIN: Duration = Duration::from_secs(30);
@@ -65,15 +66,6 @@ impl Asked<'_> {
 }
 
 impl Run {
-    /// Keeps the item and the params with which a `symptom` step is asked. The next pass of a loop replaces them.
-    pub(crate) fn remember_symptom(&self, at: &WalkPosition, step: &Step) {
-        if step.is_symptom() && !at.late && self.driver.changes_hosts() {
-            // the end of a `for_each` turns the outputs inside it into lists
-            let scope = if at.scope.items().is_some() { at.scope.clone() } else { at.scope.same() };
-            self.progress.symptoms.lock().insert((step.path.clone(), at.pass.clone()), scope);
-        }
-    }
-
     /// Waits until the symptoms are gone. Notes those that are still there after their time, or that are not seen to be gone.
     pub(crate) async fn await_end_of_symptoms(&self, at: &WalkPosition) -> Result<(), JournalError> {
         if !self.driver.changes_hosts() || self.is_built_in_recovery() {

@@ -2,19 +2,20 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::Recheck;
-use super::blame::describe;
-use crate::after::next::has_to_retry;
+use crate::decide::changes::has_to_retry;
 use crate::gates::parts::{AddedLines, composed};
 use crate::guards::{failures, no_longer_holds, unmet_code};
 use crate::operator::{ExpectedAnswer, OperatorQuestion};
-use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::digest::Digest;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::QuestionKind;
 use refloat_runbook::{Gate, JudgeKind, Step, StepBody};
 use refloat_view::QuestionParts;
+
+use super::Recheck;
+use super::blame::describe;
 
 /// Maximum number of doubts in a question.
 const SHOWN: usize = 5;

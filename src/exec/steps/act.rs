@@ -3,20 +3,21 @@
 use indexmap::IndexMap;
 use tokio_util::sync::CancellationToken;
 
-use crate::operator::prompts::StepDecision;
+use crate::agreement::agree;
+use crate::decide::attempt::Attempt;
+use crate::position::WalkPosition;
+use crate::prompts::StepDecision;
 use crate::run::Run;
-use crate::units::start::SortedPlacements;
-use crate::units::{Attempt, Done, Part, keep_outputs, stop_of};
-use crate::walk::driver::StepSuccess;
-use crate::walk::halt::{Halt, RunStop, StopKind, add};
-use crate::walk::place::WalkPosition;
+use crate::stop::{Halt, RunStop, StopKind, add};
+use crate::success::StepSuccess;
+use crate::units::{Done, Part, keep_outputs, stop_of};
 use refloat_action::{Action, LogsToMark, RerunEffect};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::task::join_all;
 use refloat_journal::JournalError;
 use refloat_runbook::Step;
 
-use super::agreement::agree;
+use super::sort::SortedPlacements;
 use super::watching::{HostCancelTokens, RunningWatch};
 
 impl Run {
@@ -29,7 +30,7 @@ impl Run {
     ) -> Result<StepSuccess, Halt> {
         let placements = at.placements(step, &hosts)?;
         let SortedPlacements { fresh, asked, changed, mut failed } =
-            self.turns(at, step, placements, action.effect()).await?;
+            self.sort_placements(at, step, placements, action.effect()).await?;
         let at = &self.named_for(at, step, fresh.iter().chain(&asked));
         // judge `done_when` only on hosts where the step has not started
         let begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);

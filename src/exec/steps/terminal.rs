@@ -6,12 +6,13 @@ use secrecy::ExposeSecret as _;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use crate::decide::attempt::Attempt;
 use crate::operator::{ExpectedAnswer, OperatorQuestion};
-use crate::recheck::gaps::WaitReason;
+use crate::position::WalkPosition;
+use crate::progress::gaps::WaitReason;
 use crate::run::Run;
-use crate::units::{Attempt, Done, Part, keep_outputs, stop_of};
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::WalkPosition;
+use crate::stop::{Halt, RunStop, StopKind};
+use crate::units::{Done, Part, keep_outputs, stop_of};
 use refloat_action::{Action, ActionError, ActionOutput, ActionResult, PreparedAction, RerunEffect};
 use refloat_base::patience::stretch;
 use refloat_base::reason::ReasonCode;

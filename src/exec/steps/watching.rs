@@ -13,28 +13,28 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::cancel::CancelLevel;
+use crate::decide::memory::ResumeMemory;
 use crate::guards::limit::WaitLimit;
-use crate::resume::memory::ResumeMemory;
-use crate::resume::outputs::HIDDEN;
+use crate::position::WalkPosition;
+use crate::progress::CursorError;
+use crate::replay::log_groups::entry_name;
 use crate::run::Run;
+use crate::stop::{Halt, RunStop, StopKind};
 use crate::units::Part;
-use crate::walk::halt::{Halt, RunStop, StopKind};
-use crate::walk::place::WalkPosition;
-use crate::walk::progress::CursorError;
 use refloat_action::fleet::Placement;
-use refloat_action::{LogsToMark, OutputText, known};
+use refloat_action::{LogsToMark, OutputText};
 use refloat_base::BoxFuture;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
-use refloat_base::secret::{MASK, masked_lines};
+use refloat_base::secret::masked_lines;
 use refloat_base::task::join_all;
-use refloat_event::{EventKind, MatchedLine, NoteCode, UnitPhase};
+use refloat_event::{EventKind, NoteCode, UnitPhase};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
-use refloat_plan::{self as plan, HostValues};
+use refloat_plan as plan;
 use refloat_runbook::{self as runbook, LogName, Step, Watch};
-use refloat_template::{EvalError, Value};
+use refloat_template::EvalError;
 use refloat_transport::{self as transport, HostReader, Link, LogCursor, LogSource, WorkStart, log};
 use refloat_view::host_list;
 use refloat_watch::matcher::{self, LogMatcher, MatchProgress};
@@ -101,7 +101,7 @@ impl Run {
         let failed = |error: String| Halt::from(RunStop::bad_expression(error));
         let hosts = watched(at, watch, about).map_err(failed)?;
         let spec = plan::watch_spec(watch, &hosts, &at.scope).map_err(|error| failed(error.to_string()))?;
-        let entries = watch.expect.iter().map(|entry| (name(entry), entry.no_return)).collect::<Vec<_>>();
+        let entries = watch.expect.iter().map(|entry| (entry_name(entry), entry.no_return)).collect::<Vec<_>>();
         let (sender, lines) = mpsc::channel(QUEUE);
         let mut logs = HashMap::new();
         let mut log = HashMap::new();
@@ -581,30 +581,6 @@ fn watched(at: &WalkPosition, watch: &Watch, about: &[String]) -> Result<Vec<Str
     at.scope.resolve(selector).map_err(|why| why.message)
 }
 
-/// Restores the named groups of a step's watch from recorded lines.
-pub(crate) fn groups_of<'a>(at: &WalkPosition, step: &Step, lines: impl IntoIterator<Item = &'a MatchedLine>) {
-    let Some(watch) = &step.watch else { return };
-    for matched in lines {
-        let view = HostValues::new(&at.scope, Some(&matched.host), None);
-        let of = watch.expect.iter().find(|entry| name(entry) == matched.entry.as_str());
-        let Some(runbook::WatchPattern::Matches(text)) = of.map(|entry| &entry.pattern) else { continue };
-        let Some(regex) =
-            text.render(&view).and_then(known).ok().and_then(|text| refloat_template::pattern(&text).ok())
-        else {
-            continue;
-        };
-        let Some(found) = regex.captures(matched.line.as_str()) else { continue };
-        for group in regex.capture_names().flatten() {
-            let Some(value) = found.name(group) else { continue };
-            // a line is redacted as a whole, so only the mask shows where a secret was
-            let hidden = value.as_str().contains(MASK);
-            let value =
-                if hidden { Value::unasked(HIDDEN) } else { OutputText::unless_replaced(value.as_str().into()) };
-            at.scope.output(&step.id.value, &matched.host, group, &value);
-        }
-    }
-}
-
 /// Whether later steps read values from the lines that a step has matched. Those are then masked only when they are shown.
 fn has_groups(step: &Step) -> bool {
     step.watch.iter().flat_map(|watch| &watch.expect).any(|entry| match &entry.pattern {
@@ -653,12 +629,5 @@ async fn follow(
             return;
         }
         tokio::time::sleep(AGAIN).await;
-    }
-}
-
-fn name(entry: &runbook::WatchEntry) -> String {
-    match &entry.pattern {
-        runbook::WatchPattern::Line(text) => text.source().value.clone(),
-        runbook::WatchPattern::Matches(text) => format!("/{}/", text.source().value),
     }
 }

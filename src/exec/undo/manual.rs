@@ -1,7 +1,7 @@
 //! Writes instructions for undoing a run by hand.
 
-use crate::walk::halt::{RunStop, StopKind};
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
+use crate::stop::{RunStop, StopKind};
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
@@ -14,7 +14,7 @@ use super::{Undoer, numbered};
 
 impl Undoer<'_> {
     /// The instructions for undoing all batches by hand, in order.
-    pub(super) fn manual_steps(&self, at: &WalkPosition, state: &RunState, backs: &[UndoBatch<'_>]) -> Vec<String> {
+    pub(crate) fn manual_steps(&self, at: &WalkPosition, state: &RunState, backs: &[UndoBatch<'_>]) -> Vec<String> {
         let mut all = Vec::new();
         for back in backs {
             let at = &self.loops.place_of(at, back.step, back.item);
@@ -24,7 +24,7 @@ impl Undoer<'_> {
     }
 
     /// Adds to `stop` that nothing is undone, and how to undo by hand.
-    pub(super) fn refuse_past_return(
+    pub(crate) fn refuse_past_return(
         &self,
         at: &WalkPosition,
         state: &RunState,
@@ -47,7 +47,7 @@ impl Undoer<'_> {
     }
 
     /// The stop for a host that passed the point of no return while this step was undone.
-    pub(super) fn stop_past_return(&self, undone: &UndoBatch<'_>, past: &Past, stop: RunStop) -> RunStop {
+    pub(crate) fn stop_past_return(&self, undone: &UndoBatch<'_>, past: &Past, stop: RunStop) -> RunStop {
         let step = &undone.step.path;
         let reason = format!("{}; while undoing `{step}`: {}", stop.reason, past.words());
         RunStop { kind: StopKind::Unknown, ..stop.saying(reason) }
@@ -56,7 +56,7 @@ impl Undoer<'_> {
     }
 
     /// The refusal of `refloat undo` past the point of no return.
-    pub(super) fn refuse_request(
+    pub(crate) fn refuse_request(
         &self,
         at: &WalkPosition,
         state: &RunState,
@@ -87,7 +87,7 @@ impl Undoer<'_> {
     }
 
     /// The instruction for undoing a step on one host by hand.
-    pub(super) fn manual_step(
+    pub(crate) fn manual_step(
         &self,
         at: &WalkPosition,
         state: &RunState,

@@ -3,17 +3,24 @@
 //! Like all work, undo units are recorded (in the phase `undo`) before a host is contacted. If a step cannot be undone on a host,
 //! older steps are not undone there either: their undo depends on the newer one.
 
-mod finish;
 mod manual;
 mod no_return;
-mod order;
-mod preflight;
-mod requested;
+pub(crate) mod order;
+pub(crate) mod preflight;
 
 use indexmap::{IndexMap, IndexSet};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, debug_span};
 
+use crate::decide::memory::ResumeMemory;
+use crate::decide::skip::SkipCause;
+use crate::guards::Guards;
+use crate::hosts::Hosts;
+use crate::position::loops::LoopItems;
+use crate::position::{WalkPosition, is_within};
+use crate::progress::SharedHostSet;
+use crate::stop::{Halt, RunStop, StopKind};
+use crate::units::{Part, Units};
 use refloat_action::Action;
 use refloat_action::fleet::Placement;
 use refloat_base::digest::Digest;
@@ -27,23 +34,13 @@ use refloat_plan::Plan;
 use refloat_runbook::{RiskLevel, Step, StepBody, UndoEntry, UndoStrategy};
 use refloat_transport::HostWriter;
 
-use super::guards::Guards;
-use super::hosts::Hosts;
-use super::resume::memory::ResumeMemory;
-use super::units::{Part, Units};
-use super::walk::halt::{Halt, RunStop, StopKind};
-use super::walk::place::{WalkPosition, is_within};
-use super::walk::progress::{LoopItems, SharedHostSet};
-use super::walk::skip::SkipCause;
 use order::{UndoBatch, named, undone, unwind};
 
-pub use requested::{UndoResult, can_be_undone, discard, undo_run};
-
 /// Hosts whose changes cannot be undone, with the reasons.
-pub(super) type Left = IndexMap<String, String>;
+pub(crate) type Left = IndexMap<String, String>;
 
 /// The hosts on which an undo would change something, and whether it needs the run's backups there.
-pub(super) fn undoable_hosts(plan: &Plan, state: &RunState) -> IndexMap<String, bool> {
+pub(crate) fn undoable_hosts(plan: &Plan, state: &RunState) -> IndexMap<String, bool> {
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
     let changed = |key: &UnitKey| {
         state.unit(key).and_then(|unit| unit.end.as_ref()).is_some_and(|end| end.outcome == Outcome::Changed)
@@ -65,21 +62,21 @@ pub(super) fn undoable_hosts(plan: &Plan, state: &RunState) -> IndexMap<String, 
 }
 
 /// Undoes steps, newest first.
-pub(super) struct Undoer<'a> {
-    pub(super) plan: &'a Plan,
-    pub(super) log: &'a RunLog,
-    pub(super) hosts: &'a Hosts,
-    pub(super) memory: Option<&'a ResumeMemory>,
-    pub(super) loops: &'a LoopItems,
-    pub(super) no_return: &'a SharedHostSet,
-    pub(super) bare: &'a SharedHostSet,
-    pub(super) guards: Guards<'a>,
-    pub(super) units: Units<'a>,
+pub(crate) struct Undoer<'a> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) log: &'a RunLog,
+    pub(crate) hosts: &'a Hosts,
+    pub(crate) memory: Option<&'a ResumeMemory>,
+    pub(crate) loops: &'a LoopItems,
+    pub(crate) no_return: &'a SharedHostSet,
+    pub(crate) bare: &'a SharedHostSet,
+    pub(crate) guards: Guards<'a>,
+    pub(crate) units: Units<'a>,
 }
 
 impl Undoer<'_> {
     /// Undoes these steps, on all hosts or `only` on some, and adds the result to `stop`.
-    pub(super) async fn undo(
+    pub(crate) async fn undo(
         &self,
         at: &WalkPosition,
         steps: &[&Step],
@@ -90,7 +87,7 @@ impl Undoer<'_> {
     }
 
     /// Like [`Self::undo`], but leaves the hosts in `left` alone.
-    pub(super) async fn undo_except(
+    pub(crate) async fn undo_except(
         &self,
         at: &WalkPosition,
         steps: &[&Step],
@@ -194,7 +191,7 @@ impl Undoer<'_> {
 
     /// Whether a step with `undo: none` leaves nothing behind. A reversible runbook says so, but that is not true of a
     /// restart whose files are restored while none of the `undone` steps repeats it.
-    fn needs_no_undo(&self, back: &UndoBatch<'_>, undone: &[&UndoBatch<'_>]) -> bool {
+    pub(crate) fn needs_no_undo(&self, back: &UndoBatch<'_>, undone: &[&UndoBatch<'_>]) -> bool {
         let repeats = |step: &Step| step.writes_files() && step.undo.steps().next().is_some();
         let mut earlier = self.plan.runbook.all_steps().into_iter().take_while(|step| step.path != back.step.path);
         let is_restart = back.step.may_restart() || earlier.any(repeats);
@@ -204,7 +201,7 @@ impl Undoer<'_> {
     }
 
     /// Whether `refloat undo` would undo something, as far as that is known without trying.
-    pub(super) async fn would_work(&self, at: &WalkPosition) -> bool {
+    pub(crate) async fn would_work(&self, at: &WalkPosition) -> bool {
         let state = self.log.state();
         let steps = self.plan.runbook.steps.iter().collect::<Vec<_>>();
         undoable_hosts(self.plan, &state).keys().any(|host| !self.bare.lock().contains(host))
@@ -412,7 +409,7 @@ impl Undoer<'_> {
 }
 
 /// Pairs the entries of an `undo` with the numbers that their units carry. A single entry has no number.
-pub(super) fn numbered(entries: &[UndoEntry]) -> impl Iterator<Item = (Option<u32>, &UndoEntry)> {
+pub(crate) fn numbered(entries: &[UndoEntry]) -> impl Iterator<Item = (Option<u32>, &UndoEntry)> {
     (0..).map(|n| (entries.len() > 1).then_some(n)).zip(entries)
 }
 
@@ -420,4 +417,11 @@ pub(super) fn numbered(entries: &[UndoEntry]) -> impl Iterator<Item = (Option<u3
 fn abouts<'a>(placements: impl IntoIterator<Item = &'a Placement>) -> Vec<String> {
     let hosts: IndexSet<&String> = placements.into_iter().map(|placement| &placement.subject).collect();
     hosts.into_iter().cloned().collect()
+}
+
+/// Whether a run has changes that can be undone, or an unfinished undo.
+pub fn can_be_undone(plan: &Plan, state: &RunState) -> bool {
+    let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
+    let interrupted = state.was_undone() && state.closed().is_none();
+    interrupted || unwind(state, &steps, None).iter().any(|back| !matches!(back.step.undo, UndoStrategy::None))
 }

@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use crate::walk::place::WalkPosition;
+use crate::position::WalkPosition;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::task::join_all;
 use refloat_event::{EventKind, RunState};
@@ -14,7 +14,7 @@ use super::order::{Point, UndoBatch, past, points};
 
 /// The hosts that prevent an undo.
 #[derive(Debug, Default)]
-pub(super) struct Past {
+pub(crate) struct Past {
     /// Hosts past a point of no return, with the finding; an empty string for a log match.
     gone: IndexMap<String, String>,
     /// Hosts that may be past it, with the reason for the doubt.
@@ -23,21 +23,21 @@ pub(super) struct Past {
 
 impl Past {
     /// Reads the hosts from the journal, without judging guards.
-    pub(super) fn known(state: &RunState, steps: &[&Step]) -> Self {
+    pub(crate) fn known(state: &RunState, steps: &[&Step]) -> Self {
         Self { gone: past(state, steps), unknown: IndexMap::new() }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.gone.is_empty() && self.unknown.is_empty()
     }
 
     /// The hosts that are, or may be, past it.
-    pub(super) fn hosts(&self) -> Vec<String> {
+    pub(crate) fn hosts(&self) -> Vec<String> {
         let unknown = self.unknown.keys().filter(|host| !self.gone.contains_key(*host));
         self.gone.keys().chain(unknown).cloned().collect()
     }
 
-    pub(super) fn words(&self) -> String {
+    pub(crate) fn words(&self) -> String {
         let gone = self.gone.iter().map(|(host, found)| match found.as_str() {
             "" => host.clone(),
             found => format!("{host} ({found})"),
@@ -53,7 +53,7 @@ impl Past {
 impl Undoer<'_> {
     /// Judges the `no_return` guards of the started steps. A host that is past the point stays so, even for a later `refloat
     /// undo`.
-    pub(super) async fn check_no_return(&self, at: &WalkPosition, steps: &[&Step]) -> Result<Past, JournalError> {
+    pub(crate) async fn check_no_return(&self, at: &WalkPosition, steps: &[&Step]) -> Result<Past, JournalError> {
         let state = self.log.state();
         let mut found = Past::known(&state, steps);
         for point in points(&state, steps) {
@@ -64,7 +64,7 @@ impl Undoer<'_> {
     }
 
     /// Whether a point of no return would refuse an undo of these steps now. Records nothing.
-    pub(super) async fn seems_past_return(&self, at: &WalkPosition, state: &RunState, steps: &[&Step]) -> bool {
+    pub(crate) async fn seems_past_return(&self, at: &WalkPosition, state: &RunState, steps: &[&Step]) -> bool {
         if !Past::known(state, steps).is_empty() {
             return true;
         }
@@ -79,7 +79,7 @@ impl Undoer<'_> {
     }
 
     /// Judges the guards again after a service was stopped, since it kept running after the first check.
-    pub(super) async fn recheck_no_return(
+    pub(crate) async fn recheck_no_return(
         &self,
         at: &WalkPosition,
         back: &UndoBatch<'_>,

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::walk::place::{WalkPosition, is_within};
+use crate::position::{WalkPosition, is_within};
 use refloat_action::PreparedAction;
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
@@ -17,28 +17,28 @@ use refloat_runbook::{Step, StepBody, UndoStrategy};
 
 /// A step to undo for one item, on hosts that ran it consecutively.
 #[derive(Debug)]
-pub(super) struct UndoBatch<'a> {
-    pub(super) step: &'a Step,
-    pub(super) item: Option<u32>,
+pub(crate) struct UndoBatch<'a> {
+    pub(crate) step: &'a Step,
+    pub(crate) item: Option<u32>,
     /// Whether files that were written before it are restored, so that a service must read them again.
-    pub(super) follows_files: bool,
+    pub(crate) follows_files: bool,
     /// The attempts to undo at each placement, oldest first.
-    pub(super) placements: IndexMap<Placement, Vec<UnitKey>>,
+    pub(crate) placements: IndexMap<Placement, Vec<UnitKey>>,
 }
 
 impl UndoBatch<'_> {
     /// Whether its undo restarts or reloads a service again.
-    pub(super) fn repeats(&self) -> bool {
+    pub(crate) fn repeats(&self) -> bool {
         self.follows_files && self.step.is_repeated()
     }
 
     /// Its action as the undo carries it out.
-    pub(super) fn for_undo(&self, action: Box<dyn PreparedAction>) -> Box<dyn PreparedAction> {
+    pub(crate) fn for_undo(&self, action: Box<dyn PreparedAction>) -> Box<dyn PreparedAction> {
         if self.repeats() { action.with_repeat().unwrap_or(action) } else { action }
     }
 
     /// The place with the results of the batch in which its units ran, if that is one batch.
-    pub(super) fn in_its_batch(&self, state: &RunState, at: WalkPosition) -> WalkPosition {
+    pub(crate) fn in_its_batch(&self, state: &RunState, at: WalkPosition) -> WalkPosition {
         let openings = state.step(&self.step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
         let keys: IndexSet<&UnitKey> = self.placements.values().flatten().collect();
         let own = openings.filter(|opening| opening.units.iter().any(|key| keys.contains(key)));
@@ -49,18 +49,18 @@ impl UndoBatch<'_> {
         }
     }
 
-    pub(super) fn hosts(&self) -> IndexSet<&str> {
+    pub(crate) fn hosts(&self) -> IndexSet<&str> {
         self.placements.keys().map(|placement| placement.subject.as_str()).collect()
     }
 }
 
 /// Returns the batches of these steps that remain to undo, on all hosts or `only` on some.
-pub(super) fn unwind<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<UndoBatch<'a>> {
+pub(crate) fn unwind<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<UndoBatch<'a>> {
     going_back(state, steps, only, false)
 }
 
 /// Returns the batches of these steps that are already undone.
-pub(super) fn undone<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<UndoBatch<'a>> {
+pub(crate) fn undone<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<UndoBatch<'a>> {
     going_back(state, steps, only, true)
 }
 
@@ -177,7 +177,7 @@ fn behind_files<'a>(
 }
 
 /// Lists the distinct step IDs and hosts of batches.
-pub(super) fn named(backs: &[&UndoBatch<'_>]) -> (String, String) {
+pub(crate) fn named(backs: &[&UndoBatch<'_>]) -> (String, String) {
     let steps: IndexSet<&str> = backs.iter().map(|back| back.step.id.value.as_str()).collect();
     let mut hosts: Vec<&str> = backs.iter().flat_map(|back| back.hosts()).collect();
     hosts.sort_unstable();
@@ -186,7 +186,7 @@ pub(super) fn named(backs: &[&UndoBatch<'_>]) -> (String, String) {
 }
 
 /// Returns the hosts of these steps that are known to be past a point of no return, with the findings.
-pub(super) fn past(state: &RunState, steps: &[&Step]) -> IndexMap<String, String> {
+pub(crate) fn past(state: &RunState, steps: &[&Step]) -> IndexMap<String, String> {
     let of = |path: &String| steps.iter().any(|step| is_within(path, &step.path));
     let gone = state.no_return().iter().filter(|((step, _), _)| of(step));
     gone.map(|((_, host), seen)| (host.clone(), seen.as_ref().map(ToString::to_string).unwrap_or_default())).collect()
@@ -194,14 +194,14 @@ pub(super) fn past(state: &RunState, steps: &[&Step]) -> IndexMap<String, String
 
 /// A step with `no_return` guards, and the hosts on which it has begun and was not undone since.
 #[derive(Debug)]
-pub(super) struct Point<'a> {
-    pub(super) step: &'a Step,
-    pub(super) item: Option<u32>,
-    pub(super) hosts: IndexSet<String>,
+pub(crate) struct Point<'a> {
+    pub(crate) step: &'a Step,
+    pub(crate) item: Option<u32>,
+    pub(crate) hosts: IndexSet<String>,
 }
 
 /// The points of no return that these steps may have passed, for each item.
-pub(super) fn points<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<Point<'a>> {
+pub(crate) fn points<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<Point<'a>> {
     let mut found = Vec::new();
     for &step in steps.iter().filter(|step| step.hook().is_none()) {
         if !step.no_return.is_empty() {

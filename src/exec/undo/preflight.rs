@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use crate::resume::outputs;
-use crate::walk::halt::Halt;
-use crate::walk::place::WalkPosition;
+use crate::outputs;
+use crate::position::WalkPosition;
+use crate::stop::Halt;
+use crate::units::lost_terminal;
 use refloat_action::fleet::Placement;
 use refloat_action::{Action, PreparedAction};
 use refloat_base::digest::Digest;
@@ -27,7 +28,7 @@ const KEPT: &str = r#"r=$_root/$1; shift; for k; do [ ! -e "$r/$k.kept" ] || exi
 
 /// Why a step cannot be undone on a host.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum UndoError {
+pub(crate) enum UndoError {
     #[error("the host is unreachable")]
     Unreachable,
     #[error("nothing was prepared")]
@@ -45,14 +46,14 @@ pub(super) enum UndoError {
 }
 
 /// Returns the applied units whose outcome is unknown, unless they are undone.
-pub(super) fn open(state: &RunState) -> impl Iterator<Item = &UnitState> {
+pub(crate) fn unresolved_units(state: &RunState) -> impl Iterator<Item = &UnitState> {
     let applied = state.units().filter(|unit| unit.start.unit.phase == UnitPhase::Apply && unit.is_unresolved());
     applied.filter(|unit| !state.is_undone(&unit.start.unit))
 }
 
 impl Undoer<'_> {
     /// Describes the remaining undo entries at a placement; `None` if the step stays as it is.
-    pub(super) fn describe(
+    pub(crate) fn describe(
         &self,
         at: &WalkPosition,
         back: &UndoBatch<'_>,
@@ -76,7 +77,7 @@ impl Undoer<'_> {
     }
 
     /// Renders the action's own undo, with its summary.
-    pub(super) fn prepare(
+    pub(crate) fn prepare(
         &self,
         at: &WalkPosition,
         action: &dyn Action,
@@ -106,7 +107,7 @@ impl Undoer<'_> {
     }
 
     /// The hosts on which something cannot be undone, and why.
-    pub(super) async fn obstacles(&self, at: &WalkPosition, backs: &[UndoBatch<'_>]) -> Left {
+    pub(crate) async fn obstacles(&self, at: &WalkPosition, backs: &[UndoBatch<'_>]) -> Left {
         let mut left = Left::new();
         for back @ UndoBatch { step, item, placements, .. } in backs {
             let step = *step;
@@ -164,14 +165,14 @@ impl Undoer<'_> {
 
     /// Ends units with an unknown outcome, on their hosts and in the journal, so that none runs during the undo. Skips
     /// the hosts in `left`.
-    pub(super) async fn settle(
+    pub(crate) async fn settle(
         &self,
         at: &WalkPosition,
         state: &RunState,
         left: &mut Left,
     ) -> Result<(), JournalError> {
         let all = self.plan.runbook.all_steps();
-        for unit in open(state) {
+        for unit in unresolved_units(state) {
             let of = &unit.start.unit;
             if left.contains_key(of.host()) {
                 continue;
@@ -180,7 +181,7 @@ impl Undoer<'_> {
             let placement = Placement { subject: of.host().to_owned(), executor: of.on.clone().unwrap_or_default() };
             let user = self.loops.place_of(at, step, of.item).user(step, &placement);
             let fenced = if step.flow.terminal {
-                Ok(crate::units::start::lost_terminal(self.log))
+                Ok(lost_terminal(self.log))
             } else {
                 self.fence(unit, &placement, user.as_deref()).await
             };

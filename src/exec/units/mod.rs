@@ -1,14 +1,25 @@
 //! Takes a unit from its claim to its outcome: records its start, stages it, applies it, and records its end.
 
-pub(super) mod host_records;
-pub(super) mod last_line;
-pub(super) mod start;
+mod attempts;
+mod host_records;
+mod last_line;
+pub(crate) mod values;
 
 use std::time::Duration;
 
 use indexmap::IndexMap;
 use tokio_util::sync::CancellationToken;
 
+use crate::cancel::{CancelLevel, CancelSignal};
+use crate::decide::attempt::Attempt;
+use crate::decide::memory::ResumeMemory;
+use crate::guards::{NOT_SHOWN, not_shown};
+use crate::hosts::Hosts;
+use crate::locks::hosts::HostLocks;
+use crate::outputs::{self, named_outputs};
+use crate::position::WalkPosition;
+use crate::stop::{Halt, RunStop, StopKind, add};
+use crate::{evidence, show};
 use refloat_action::fleet::Placement;
 use refloat_action::probe::ParseError;
 use refloat_action::{Action, ActionError, ActionOutput, ActionResult, LogsToMark, PreparedAction, RerunEffect};
@@ -19,36 +30,18 @@ use refloat_base::permit::Permit;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_base::task::join_all;
-use refloat_event::{EventKind, Outcome, OutputStream, Unit, UnitOutputs, UnitStart};
+use refloat_event::{EventKind, Outcome, OutputStream, UnitOutputs, UnitStart};
 use refloat_journal::{JournalError, RunLog};
-use refloat_plan::{HostValues, Plan};
+use refloat_plan::Plan;
 use refloat_runbook::{Step, ValueType};
 use refloat_template::Value;
 use refloat_transport::{HostWriter, Link, LinkError};
-
-use super::cancel::{CancelLevel, CancelSignal};
-use super::evidence;
-use super::guards::{NOT_SHOWN, not_shown};
-use super::hosts::Hosts;
-use super::locks::hosts::HostLocks;
-use super::resume::memory::ResumeMemory;
-use super::resume::outputs;
-use super::steps::show;
-use super::walk::halt::{Halt, RunStop, StopKind, add};
-use super::walk::place::WalkPosition;
 
 /// Bytes of output kept in the event. The full output is stored beside the journal.
 const TAIL: usize = 400;
 
 /// Time for a stopped unit to exit before it is killed.
 const GRACE: Duration = Duration::from_secs(5);
-
-/// One attempt of a step at a placement.
-#[derive(Clone, Debug)]
-pub(super) struct Attempt {
-    pub(super) placement: Placement,
-    pub(super) unit: Unit,
-}
 
 /// A host's part of a step, rendered and permitted.
 pub(super) struct Part<'a> {
@@ -467,21 +460,6 @@ fn outputs(
     Ok(all)
 }
 
-/// Evaluates the step's `outputs` against the result of its action.
-pub(super) fn named_outputs(
-    at: &WalkPosition,
-    step: &Step,
-    host: &str,
-    result: &Value,
-) -> Result<Vec<(String, Value)>, RunStop> {
-    let named = step.outputs.iter().map(|(name, expression)| {
-        let value = expression.eval(&HostValues::new(&at.scope, Some(host), Some(result.clone())));
-        let failed = |error| RunStop::bad_expression(format!("{host}: output `{name}`: {error}")).on([host]);
-        Ok((name.clone(), value.map_err(failed)?))
-    });
-    named.collect()
-}
-
 /// Removes the output of a sensitive step from its error.
 fn kept_quiet(step: &Step, done: Done) -> Done {
     match done {
@@ -512,4 +490,11 @@ pub(super) fn stop_of(placement: &Placement, error: &ActionError, path: &str) ->
     };
     let stop = RunStop { exits: vec![exit], ..stop };
     stop.on([placement.subject.as_str()])
+}
+
+/// The outcome of a command that had the terminal of a process that has ended. No host keeps track of it.
+pub(crate) fn lost_terminal(log: &RunLog) -> Outcome {
+    Outcome::Unknown {
+        reason: log.redactor().reason(ReasonCode::OutcomeUnknown, "refloat ended while it had the terminal"),
+    }
 }

@@ -1,8 +1,8 @@
 //! Runs the `always` steps of a group, which release what its other steps have locked or paused.
 
-use super::halt::{Halt, HaltedStep, StopKind};
-use super::place::{RedoWork, WalkPosition, is_within};
+use crate::position::{RedoWork, WalkPosition, is_within, when};
 use crate::run::Run;
+use crate::stop::{Halt, HaltedStep, StopKind};
 use refloat_event::UnitPhase;
 use refloat_runbook::{Step, StepBody};
 
@@ -96,7 +96,7 @@ fn by_hand(at: &WalkPosition, group: &Step, step: &Step) -> Option<String> {
     let StepBody::Action(action) = &step.body else { return None };
     let at = at.with(at.scope.around(&step.path));
     let mut hosts = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
-    hosts.retain(|host| at.includes(host) && super::when::holds(&at, step, Some(host)).unwrap_or(true));
+    hosts.retain(|host| at.includes(host) && when::holds(&at, step, Some(host)).unwrap_or(true));
     let mut all = indexmap::IndexMap::<_, Vec<_>>::new();
     for placement in at.placements(step, &hosts).unwrap_or_default() {
         let ready = at.prepare(&**action, step, [&placement]).ok().and_then(|mut all| all.pop());

@@ -5,17 +5,16 @@
 
 use indexmap::IndexMap;
 
-use crate::operator::prompts::on_failure;
-use crate::resume::outputs;
+use crate::decide::skip::SkipCause;
+use crate::outputs;
+use crate::position::WalkPosition;
+use crate::position::group::{EnteredGroup, FailureTally};
 use crate::run::Run;
+use crate::stop::{Halt, HaltedStep, RunStop, StopKind, on_failure};
+use crate::success::StepSuccess;
 use refloat_base::reason::ReasonCode;
 use refloat_event::EventKind;
 use refloat_runbook::{OnFailure, Step, UseStep};
-
-use super::driver::StepSuccess;
-use super::halt::{Halt, HaltedStep, RunStop, StopKind};
-use super::place::{EnteredGroup, FailureTally, WalkPosition};
-use super::skip::SkipCause;
 
 /// Result of the checks before the first step of a group.
 enum Before {
@@ -45,7 +44,8 @@ impl Run {
         let at = at.without(done.iter().cloned());
         // hosts that leave the group still run its `always` steps
         let last = at.for_always();
-        let inside = self.reenter(&at, step).map_err(|stop| here(stop.into()))?.inside(EnteredGroup::new(
+        let again = self.memory.as_ref().map_or_else(|| Ok(at.same()), |memory| memory.reenter(&at, step, &self.skips));
+        let inside = again.map_err(|stop| here(stop.into()))?.inside(EnteredGroup::new(
             step,
             batch,
             &open,
@@ -108,7 +108,7 @@ impl Run {
         at.scope.begin(&step.path, uses.hosts.map(|_| open.clone())).map_err(|why| failed(why.to_string()))?;
         let at = at.inside(EnteredGroup::default()).without(done.iter().cloned());
         let inside = at.with(at.scope.inside(&step.path)).with_own_end();
-        let inside = self.retrying(&inside, on_failure(step), uses.steps(), false);
+        let inside = self.retrying(&inside, on_failure(step), uses.steps());
         let walked = self.steps(&inside, uses.steps()).await;
         at.end.inherit(&inside.end);
         walked?;
@@ -125,9 +125,14 @@ impl Run {
         Ok(StepSuccess::Ok)
     }
 
+    /// The place from which the steps of a runbook run, with those that a retry must judge anew after an undo.
+    pub(crate) fn retrying(&self, at: &WalkPosition, on_failure: Option<OnFailure>, steps: &[Step]) -> WalkPosition {
+        self.memory.as_ref().map_or_else(|| at.same(), |memory| memory.retrying(at, on_failure, steps, false))
+    }
+
     /// Checks `done_when` and `still` right before the first step. `done_when` is not asked where the group has begun.
     async fn before_first(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<Before, Halt> {
-        if let Some(begun) = self.half_done(at, step) {
+        if let Some(begun) = self.memory.as_ref().and_then(|memory| memory.half_done(at, step)) {
             let new = hosts.iter().filter(|host| !begun.contains(host)).cloned().collect();
             let (mut done, _) = self.guards().partition_done(at, step, new).await?;
             // steps on other hosts do not tell for which of these the group has begun

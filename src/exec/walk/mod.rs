@@ -5,24 +5,28 @@
 //! the walk runs the step again for the other hosts.
 
 mod always;
-pub(super) mod branch;
-pub(super) mod conclusion;
-pub(super) mod driver;
-pub(super) mod end;
-pub(super) mod execute;
-pub(super) mod group;
-pub(super) mod halt;
-pub(super) mod nobody;
-pub(super) mod parallel;
-pub(super) mod place;
-pub(super) mod progress;
-pub(super) mod rounds;
-pub(super) mod skip;
-pub(super) mod when;
+mod group;
+mod nobody;
+mod parallel;
+mod rounds;
 
 use indexmap::IndexSet;
 use tracing::{Instrument as _, debug_span};
 
+use crate::cancel::CancelLevel;
+use crate::decide::begun::{goes_on_from_journal, open_units};
+use crate::decide::looks;
+use crate::decide::skip::SkipCause;
+use crate::evidence;
+use crate::outputs::{self, nobody_picked};
+use crate::position::WalkPosition;
+use crate::position::branch::sibling_failed;
+use crate::position::group::{EnteredGroup, FailureTally};
+use crate::position::loops::{hosts_with, ids_within};
+use crate::run::Run;
+use crate::run::driver::{BatchProgress, UnreachableExecutors};
+use crate::stop::{Halt, HaltedStep, RunStop, StopKind, on_failure};
+use crate::success::StepSuccess;
 use refloat_base::BoxFuture;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
@@ -30,18 +34,6 @@ use refloat_event::{EventKind, StepOutcome, UnitPhase};
 use refloat_plan::CurrentItems;
 use refloat_runbook::{OnFailure, Step, StepBody};
 use refloat_template::Value;
-
-use super::cancel::CancelLevel;
-use super::evidence;
-use super::operator::prompts::on_failure;
-use super::resume::{looks, outputs};
-use super::run::Run;
-
-use driver::{BatchProgress, StepSuccess, UnreachableExecutors};
-use halt::{Halt, HaltedStep, RunStop, StopKind};
-use parallel::sibling_failed;
-use place::{EnteredGroup, FailureTally, WalkPosition, is_within};
-use skip::SkipCause;
 
 /// The hosts that a step runs for, or the reason to skip it.
 pub(super) enum Wanted {
@@ -176,6 +168,21 @@ impl Run {
             Err((path, Halt::Stop(stop))) => self.failed(at, step, path, stop).await,
             other => other.map(|_| ()),
         }
+    }
+
+    /// Keeps the run from passing a step in which a unit has no outcome. Later steps would build on work that may still run.
+    fn require_settled(&self, at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
+        if self.memory.is_none() || !goes_on_from_journal(at, step) {
+            return Ok(());
+        }
+        let Some(unit) = self.log.with_state(|state| open_units(state, &step.path, &at.pass).next().cloned()) else {
+            return Ok(());
+        };
+        let resume = format!("refloat resume {}", self.log.run());
+        let why = format!("`{}` has begun on {}, and its outcome is unknown", unit.step, unit.host());
+        Err(RunStop::new(StopKind::Unready, ReasonCode::OutcomeUnknown, why)
+            .next(format!("to ask the host again: {resume}"))
+            .next(format!("if you have found out yourself: {resume} --mark {}=ok, or =failed", unit.name())))
     }
 
     /// Applies the step's `on_failure`.
@@ -434,27 +441,6 @@ impl Run {
         }
         Ok(Wanted::Yes(reached))
     }
-}
-
-/// Sets the targets of a skipped `pick` to no hosts.
-pub(super) fn nobody_picked(at: &WalkPosition, step: &Step) {
-    if let StepBody::Pick(picks) = &step.body {
-        for pick in picks {
-            at.scope.pick(&pick.name.value, Vec::new());
-        }
-    }
-}
-
-/// Returns the IDs of a step and its members, whose outputs are kept for each item.
-pub(super) fn ids_within<'a>(at: &'a WalkPosition, step: &Step) -> Vec<&'a str> {
-    let within = at.scope.book().own_steps().into_iter().filter(|other| is_within(&other.path, &step.path));
-    within.map(|other| other.id.value.as_str()).collect()
-}
-
-/// Returns the hosts that have this item.
-pub(super) fn hosts_with(step: &Step, hosts: &[String], items: &CurrentItems) -> Vec<String> {
-    let has = |host: &&String| step.hosts.is_some() && items.of.contains_key(*host);
-    hosts.iter().filter(has).cloned().collect()
 }
 
 /// Converts items to their recorded form: a list of maps by host.

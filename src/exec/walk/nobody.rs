@@ -1,13 +1,12 @@
 //! Keeps a guard, a change and a whole run from passing without the hosts that it names.
 
+use crate::position::WalkPosition;
 use crate::run::Run;
+use crate::stop::{RunStop, StopKind, how_to_skip};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{RunState, SkipReason, UnitPhase};
 use refloat_inventory::HostName;
 use refloat_runbook::{ReachPolicy, RiskLevel, Step};
-
-use super::halt::{RunStop, StopKind};
-use super::place::WalkPosition;
 
 /// Stops at a step without hosts if it only asks, unless the runbook allows none.
 pub(super) fn require_hosts(at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
@@ -23,10 +22,6 @@ pub(super) fn require_named(at: &WalkPosition, step: &Step, hosts: &[String]) ->
         return Err(stop.next(how_to_skip(&at.scope.run().id, &[&step.path])));
     }
     refuse(step, if step.hosts.is_none() || !hosts.is_empty() { at.scope.nobody_named(step) } else { None })
-}
-
-pub(crate) fn how_to_skip(run: &str, steps: &[&str]) -> String {
-    format!("to go on without it: refloat resume {run} --skip {}", steps.join(" --skip "))
 }
 
 fn refuse(step: &Step, why: Option<String>) -> Result<(), RunStop> {

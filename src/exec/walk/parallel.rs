@@ -8,19 +8,15 @@
 
 use std::collections::HashSet;
 
-use futures_util::future::select_all;
-
+use crate::decide::memory::{ResumeMemory, last_units};
 use crate::operator::PromptPolicy;
-use crate::operator::prompts::on_failure;
-use crate::resume::memory::{ResumeMemory, last_units};
+use crate::position::branch::ParallelFork;
+use crate::position::{RedoWork, WalkPosition, is_within};
 use crate::run::Run;
+use crate::stop::{Halt, HaltedStep, RunStop, StopKind, on_failure, worse};
 use refloat_base::task::join_all;
 use refloat_event::{StepOpening, UnitPhase};
 use refloat_runbook::{OnFailure, Step};
-
-use super::branch::ParallelFork;
-use super::halt::{Halt, HaltedStep, RunStop, StopKind, worse};
-use super::place::{RedoWork, WalkPosition, is_within};
 
 impl Run {
     pub(crate) async fn parallel(&self, at: &WalkPosition, group: &Step) -> Result<(), HaltedStep> {
@@ -80,22 +76,6 @@ impl Run {
         self.may_start(at, step).await
     }
 
-    /// Checks that a step may start new work.
-    pub(crate) async fn may_start(&self, at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
-        // to reach a unit that still runs, the walk may have to pass items that had no work
-        let runs =
-            || self.log.with_state(|state| state.open_units().any(|unit| is_within(&unit.start.unit.step, &step.path)));
-        if at.branches.is_empty() || runs() {
-            return Ok(());
-        }
-        for branch in at.branches.iter().rev() {
-            branch.fork.caught_up(branch.number);
-            branch.fork.settled().await;
-            at.branches.iter().try_for_each(|branch| branch.fork.check())?;
-        }
-        Ok(())
-    }
-
     /// Stops the other branches after a failure, before any `always` runs, unless an enclosing group may still tolerate it.
     pub(crate) fn stop_siblings(&self, at: &WalkPosition, step: &Step, (path, halt): &HaltedStep) {
         let Halt::Stop(stop) = halt else { return };
@@ -112,14 +92,6 @@ impl Run {
             }
         }
     }
-}
-
-/// Waits until a step in another branch has failed. Never returns outside a branch.
-pub(crate) async fn sibling_failed(at: &WalkPosition) {
-    if at.branches.is_empty() {
-        return std::future::pending().await;
-    }
-    select_all(at.branches.iter().map(|branch| Box::pin(branch.fork.failed()))).await;
 }
 
 impl ResumeMemory {

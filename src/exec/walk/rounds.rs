@@ -3,13 +3,18 @@
 //! A round is an item, so it has its own units. The guards' verdict after a round is a note in the journal. A resumed run follows
 //! that note, because the hosts have changed since and the guards could now answer differently.
 
-use std::collections::HashMap;
-
 use indexmap::IndexMap;
 
 use crate::cancel::CancelLevel;
+use crate::decide::rounds::RoundEnds;
 use crate::guards::failures;
+use crate::position::branch::sibling_failed;
+use crate::position::group::{EnteredGroup, FailureTally};
+use crate::position::loops::hosts_with;
+use crate::position::{WalkPosition, is_within};
 use crate::run::Run;
+use crate::stop::{Halt, HaltedStep, RunStop, StopKind};
+use crate::success::StepSuccess;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::ReasonCode;
 use refloat_base::task::join_all;
@@ -18,51 +23,7 @@ use refloat_event::{LeftHost, NoteCode, Outcome, RoundEnd, RunState, UnitPhase};
 use refloat_plan::CurrentItems;
 use refloat_runbook::{Repeat, Step, StepBody};
 
-use super::driver::StepSuccess;
-use super::halt::{Halt, HaltedStep, RunStop, StopKind};
-use super::parallel::sibling_failed;
-use super::place::{EnteredGroup, FailureTally, WalkPosition, is_within};
-use super::{Wanted, hosts_with, ids_within};
-
-/// The ends of a step's rounds so far, by host (`""`: no host).
-#[derive(Debug, Default)]
-pub(crate) struct RoundEnds(HashMap<String, Vec<RoundEnd>>);
-
-impl RoundEnds {
-    /// Reads the rounds of a step in one loop pass from the journal.
-    pub(crate) fn of(state: &RunState, step: &Step, pass: &[u32]) -> Self {
-        let mut rounds = Self::default();
-        let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| known.openings_in(pass));
-        for (note, _) in openings.flat_map(|opening| &opening.notes) {
-            if let NoteCode::RoundEnded { index, hosts } = note {
-                for (host, end) in hosts {
-                    rounds.add(*index, host, *end);
-                }
-            }
-        }
-        rounds
-    }
-
-    /// Adds the end of a round. A round that ends twice was restarted, so later rounds are dropped.
-    fn add(&mut self, index: u32, host: &str, end: RoundEnd) {
-        let ends = self.0.entry(host.to_owned()).or_default();
-        ends.resize(index as usize, RoundEnd::Again);
-        ends.push(end);
-    }
-
-    fn end(&self, index: u32, host: &str) -> Option<RoundEnd> {
-        self.0.get(host)?.get(index as usize).copied()
-    }
-
-    /// Returns the rounds that the step has reached on these hosts.
-    pub(crate) fn reached(&self, step: &Step, hosts: &[String]) -> Vec<CurrentItems> {
-        let next = |round: &CurrentItems| {
-            let again = round.of.keys().filter(|host| self.end(round.index, host) == Some(RoundEnd::Again));
-            Some(round.next_round(again.cloned())).filter(|next| !next.of.is_empty())
-        };
-        std::iter::successors(Some(CurrentItems::first_round(step, hosts)), next).collect()
-    }
-}
+use super::Wanted;
 
 /// Returns the round limit that applies at `index`. `resume --retry-failed` allows `at_most` more each time.
 fn limit(index: u32, at_most: u32) -> u32 {
@@ -119,7 +80,7 @@ impl Run {
         let mut round = CurrentItems::first_round(step, &meant);
         let mut ended = None;
         while !round.of.is_empty() {
-            let at = &self.enter_round(at, step, &hosts, round.clone());
+            let at = &self.progress.loops.enter_round(at, step, &hosts, round.clone());
             ended = Some(self.round(at, &mut looping, &round).await?.after(ended));
             if at.end.is_reached() {
                 break;
@@ -134,23 +95,6 @@ impl Run {
             round = self.end_round(at, &mut looping, &round).await?;
         }
         Ok(ended.unwrap_or(StepSuccess::Ok))
-    }
-
-    /// The place of a round. Of the step's `hosts`, only those of the round take part.
-    pub(crate) fn enter_round(
-        &self,
-        at: &WalkPosition,
-        step: &Step,
-        hosts: &[String],
-        round: CurrentItems,
-    ) -> WalkPosition {
-        self.progress.loops.insert(&step.path, [round.clone()]);
-        let own = hosts_with(step, hosts, &round);
-        let at = at.of_item(round).without(hosts.iter().filter(|host| !own.contains(host)).cloned());
-        for id in ids_within(&at, step) {
-            at.scope.open(id, if id == step.id.value { &own } else { &[] });
-        }
-        at
     }
 
     /// Runs a round, or replays it if it has already ended.

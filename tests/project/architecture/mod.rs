@@ -2,6 +2,7 @@
 //! All violations are reported at once, each with its file and line.
 
 mod crates;
+mod executor;
 mod string_errors;
 mod type_names;
 

@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::position::WalkPosition;
+use crate::run::Run;
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_base::reason::ReasonCode;
 use refloat_journal::JournalError;
 use refloat_runbook::{Step, Wait};
 use refloat_watch::FollowedItem;
 
-use super::{Active, Halt, Run, RunStop, StopKind, WalkPosition};
+use super::Active;
 
 /// Timeout for reading the lines that were logged before the guards held.
 const LAG: Duration = Duration::from_secs(3);
