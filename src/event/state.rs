@@ -581,6 +581,8 @@ impl RunState {
                 step.now().into_iter().for_each(|opening| opening.units.push(start.key));
             }
             let step = self.step(&start.unit.step, start.unit.phase);
+            let opening = step.and_then(|step| step.openings.get(step.current));
+            let pass = opening.map(|opening| opening.pass.clone()).unwrap_or_default();
             if start.unit.on.is_some() && !is_hook(&start.unit.step) && step.is_some_and(|step| !step.gathers()) {
                 self.needs_proof();
             }
@@ -588,6 +590,7 @@ impl RunState {
             let unit = UnitState {
                 start: UnitStart { command: commands.get(&start.body).copied().cloned(), ..start.clone() },
                 started: at,
+                pass,
                 boot: self.hosts.get(host).and_then(HostStatus::boot),
                 cursors: Vec::new(),
                 output: Vec::new(),

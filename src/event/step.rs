@@ -159,6 +159,8 @@ pub struct UnitState {
     pub start: UnitStart,
     /// When its intent was written.
     pub started: Timestamp,
+    /// The items and batches around its step.
+    pub pass: Vec<u32>,
     /// The boot ID of its host, if known.
     pub boot: Option<String>,
     /// The logs it watches, with the cursor of each.

@@ -60,6 +60,11 @@ impl CancelSignal {
         }
     }
 
+    /// Stops the run before a step, if it was cancelled.
+    pub(crate) async fn refuse_new_work(&self) -> Result<(), RunStop> {
+        if self.ends().await { Err(RunStop::cancelled("cancelled before this step")) } else { Ok(()) }
+    }
+
     /// Awaits work that only reads. A cancel drops it, since it has no effect to wait for.
     pub(super) async fn unless_stopped<T>(&self, reads: impl Future<Output = T>) -> Result<T, RunStop> {
         tokio::select! {

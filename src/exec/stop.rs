@@ -30,7 +30,8 @@ pub(crate) struct RunStop {
 pub(crate) enum StopKind {
     /// A guard or a gate refused.
     Refused,
-    /// Hosts lack requirements of later steps, or a group cannot be entered again. `on_failure` does not apply.
+    /// refloat will not go on, though no step has failed: a host is locked or lacks something, or the evidence is old. So
+    /// `on_failure` and `tolerate` do not apply.
     Unready,
     Failed,
     /// A wait saw no progress. That is no evidence of a failure, so nothing is undone, retried or tolerated.

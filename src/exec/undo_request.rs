@@ -27,7 +27,7 @@ use refloat_action::fleet::Placement;
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::needs_terminal;
-use refloat_event::{EventKind, NoteCode, QuestionKind, RunEnd, RunState, UnitStart, Verdict};
+use refloat_event::{EventKind, HostStatus, NoteCode, QuestionKind, RunEnd, RunState, UnitStart, UnitState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::{self as plan, Plan, RunScope};
@@ -71,6 +71,17 @@ pub async fn undo_run(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoRes
     if !backs.is_empty() {
         let paused = state.open_duties().filter(|duty| is_hook(&duty.step)).map(|duty| duty.host.as_str().into());
         hosts.extend(paused.chain(run.hosts_for_hooks(&at)).chain(hosts::with_record(&plan, &state)));
+    }
+    let is_cut_off = before.as_ref().is_none_or(|end| end.verdict == Verdict::Detached);
+    // a run that was cut off still locks each host that it had reached
+    if !backs.is_empty() && (is_cut_off || state.units().any(UnitState::is_unresolved)) {
+        hosts.extend(
+            state
+                .hosts()
+                .iter()
+                .filter(|(_, status)| matches!(status, HostStatus::Reached(_)))
+                .map(|(host, _)| host.as_str().into()),
+        );
     }
     let hosts = Vec::from_iter(hosts);
     run.connect(&at, &hosts).await.map_err(|error| JournalBreakdown { error, changed: false })?;
@@ -247,6 +258,8 @@ impl UndoRequest<'_> {
         if !past.is_empty() {
             return Err(self.undoer.refuse_request(at, state, &backs, &past).into());
         }
+        let readers: Vec<&Step> = backs.iter().map(|back| back.step).filter(|step| step.can_be_undone()).collect();
+        self.run.ask_for_secrets(at, &readers).await.map_err(|(_, halt)| halt)?;
         let mut left = self.undoer.obstacles(at, &backs).await;
         let meant = backs.iter().filter(|back| !matches!(back.step.undo, UndoStrategy::None));
         let placements: Vec<&Placement> = meant.flat_map(|back| back.placements.keys()).collect();
@@ -285,7 +298,7 @@ impl UndoRequest<'_> {
         let mut needless = Vec::new();
         let all = backs.iter().collect::<Vec<_>>();
         for back in backs {
-            let at = &self.undoer.loops.place_of(at, back.step, back.item);
+            let at = &back.place(at, self.undoer.loops);
             let mut what: IndexMap<String, Vec<String>> = IndexMap::new();
             for (placement, keys) in
                 back.placements.iter().filter(|(placement, _)| !left.contains_key(&placement.subject))

@@ -53,7 +53,7 @@ pub struct RunResults {
     unanswered: HashSet<(String, String)>,
     /// The results of finished items, for a step in a `for_each`.
     past: Past,
-    /// The results of each round, by the path of the `repeat` step and the round's index. The other fields hold the latest.
+    /// The results of each round and finished item, by the path of the loop and the index. The other fields hold the latest.
     rounds: HashMap<(String, u32), RunResults>,
     /// The results of each batch of the rolling groups around the step, by its pass. The other fields hold those of all.
     batches: HashMap<Vec<u32>, RunResults>,
@@ -145,6 +145,8 @@ pub struct RunScope {
     /// The current part's params and targets.
     pub(super) given: Option<Arc<Part>>,
     items: Option<CurrentItems>,
+    /// The loop and the index of a finished item whose results are read.
+    past_item: Option<(String, u32)>,
     /// The batches of the enclosing rolling groups, outermost first.
     batches: Vec<Arc<Batch>>,
     /// The ID of the run before [`RunScope::renamed`].
@@ -173,6 +175,7 @@ impl RunScope {
             book: None,
             given: None,
             items: None,
+            past_item: None,
             batches: Vec::new(),
             former_id: None,
         }
@@ -190,6 +193,7 @@ impl RunScope {
             book: self.book.clone(),
             given: self.given.clone(),
             items: self.items.clone(),
+            past_item: self.past_item.clone(),
             batches: self.batches.clone(),
             former_id: self.former_id.clone(),
         }
@@ -213,7 +217,12 @@ impl RunScope {
 
     /// A scope for these items; `None` outside a `for_each`.
     pub fn of_items(&self, items: Option<CurrentItems>) -> Self {
-        Self { items, ..self.same() }
+        Self { items, past_item: None, ..self.same() }
+    }
+
+    /// Returns to an item of the loop at this path. Its steps have the results of that item, and not the lists of all.
+    pub fn back_at_item(&self, path: &str, items: CurrentItems) -> Self {
+        Self { past_item: Some((path.to_owned(), items.index)), ..self.of_items(Some(items)) }
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Known> {
@@ -251,7 +260,7 @@ impl RunScope {
             Some(batch) => all.batches.get(&batch.pass)?,
             None => all,
         };
-        let round = self.round().and_then(|round| latest.rounds.get(&round));
+        let round = self.round().or_else(|| self.past_item.clone()).and_then(|round| latest.rounds.get(&round));
         Some(round.filter(|round| round.hosts.is_empty() || ran_on(round) || !ran_on(latest)).unwrap_or(latest))
     }
 
@@ -307,8 +316,13 @@ impl RunScope {
     }
 
     /// Archives the results of a finished item. They are unreadable until [`RunScope::end_items`].
-    pub fn end_item(&self, step: &str, index: u32) {
+    pub fn end_item(&self, step: &str, path_of_loop: &str, index: u32) {
         self.learn(step, |results| {
+            let item = results.rounds.entry((path_of_loop.to_owned(), index)).or_default();
+            item.hosts.clone_from(&results.hosts);
+            item.outputs.extend(results.outputs.clone());
+            item.outcomes.extend(results.outcomes.clone());
+            item.lost.clone_from(&results.lost);
             for (host, values) in std::mem::take(&mut results.outputs) {
                 let lists = results.past.outputs.entry(host).or_default();
                 values.into_iter().for_each(|(name, value)| put(lists.entry(name).or_default(), index, value));
@@ -435,15 +449,27 @@ impl RunScope {
         self.offline
     }
 
+    /// Whether a step has run on one other host, though it was meant for this one too. Then its results are not shared.
+    fn has_missed(&self, step: &str, host: Option<&str>) -> bool {
+        let Some(host) = host else { return false };
+        let is_of_other = |results: &RunResults| matches!(results.hosts.as_slice(), [one] if one != host);
+        if !self.results(&self.lock(), step, Some(host)).is_some_and(is_of_other) {
+            return false;
+        }
+        let selector = self.book().step(step).and_then(|step| step.hosts.as_ref());
+        selector.is_some_and(|hosts| self.resolve(hosts).is_ok_and(|hosts| hosts.iter().any(|one| one == host)))
+    }
+
     /// Reads an output as seen by a host, or all outputs if `name` is `None`.
     pub(super) fn read_output(&self, step: &str, host: Option<&str>, name: Option<&str>) -> Value {
         if let Some(unknown) = self.left_out(step, host) {
             return unknown;
         }
+        let is_own = self.has_missed(step, host);
         let known = self.lock();
         let Some(results) = self.results(&known, step, host) else { return self.nothing(&known, step) };
         let place = match host {
-            Some(host) if results.outputs.contains_key(host) || results.lost.contains_key(host) => host,
+            Some(host) if is_own || results.outputs.contains_key(host) || results.lost.contains_key(host) => host,
             // any host can read the outputs of a step that ran on a single host
             _ => match results.hosts.as_slice() {
                 [] => "",
@@ -481,10 +507,11 @@ impl RunScope {
         if let Some(unknown) = self.left_out(step, host) {
             return unknown;
         }
+        let is_own = self.has_missed(step, host);
         let known = self.lock();
         let Some(results) = self.results(&known, step, host) else { return self.nothing(&known, step) };
         let place = match (host, results.hosts.as_slice()) {
-            (Some(host), _) if results.outcomes.contains_key(host) => host,
+            (Some(host), _) if is_own || results.outcomes.contains_key(host) => host,
             (_, [one]) => one,
             (_, []) => "",
             (host, _) => host.unwrap_or_default(),

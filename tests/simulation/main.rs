@@ -1,7 +1,7 @@
 //! Holds the executor to the rules of a run. From a seed, `story` makes a runbook with accidents, `stage` plays it on simulated
 //! hosts, and `judge` says whether what happened there keeps the rules.
 //!
-//! `open` has the shortest story of each fault that is known and still there.
+//! `mended` has the shortest story of each fault that was found, and `open` of those that are still there.
 
 mod campaign;
 mod judge;
@@ -24,15 +24,19 @@ fn read_story(file: &Path) -> Story {
     serde_json::from_value(json).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
 }
 
+fn stories_in(folder: &str) -> impl Iterator<Item = PathBuf> {
+    let entries = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).into_iter().flatten();
+    entries.map(|entry| entry.expect("a file").path())
+}
+
 /// The charges of the known faults. Each must still show.
 fn open_charges() -> Vec<Charge> {
-    let folder = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("open")).expect("a folder");
     let charge = |file: PathBuf| match try_story(&read_story(&file)) {
         Trial::Broken(violation, _) => violation.charge,
         Trial::Invalid(why) => panic!("{}: {why}", file.display()),
-        Trial::Kept(_) => panic!("{} keeps the rules now, and is no open fault", file.display()),
+        Trial::Kept(_) => panic!("{} keeps the rules now: move it to `mended`", file.display()),
     };
-    folder.map(|entry| charge(entry.expect("a file").path())).collect()
+    stories_in("open").map(charge).collect()
 }
 
 fn assert_keeps_the_rules(file: &Path) {
@@ -68,6 +72,12 @@ fn fixed_seeds_break_no_rule_in_a_new_way() {
     assert!(campaign.played > FIXED_SEEDS * 9 / 10, "`validate` refuses too many of the runbooks");
     assert_eq!(campaign.rules.len(), 12, "a rule has had no case to decide");
     assert_nothing_new(&campaign);
+}
+
+#[test]
+fn mended_faults_stay_mended() {
+    let played = stories_in("mended").inspect(|file| assert_keeps_the_rules(file)).count();
+    assert!(played > 0);
 }
 
 #[test]

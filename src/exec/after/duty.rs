@@ -16,7 +16,7 @@ use crate::live::LiveDriver;
 use crate::locks::hosts;
 use crate::position::WalkPosition;
 use crate::run::{Run, RunSetup};
-use crate::stop::{Halt, HaltedStep, JournalBreakdown, StopKind};
+use crate::stop::{Halt, JournalBreakdown, StopKind};
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
 use refloat_base::words::needs_terminal;
@@ -285,17 +285,6 @@ impl Run {
             }
         }
         Ok(if done { None } else { skipped })
-    }
-
-    /// Asks again for the sensitive values that the `late` steps or their members read.
-    async fn ask_for_secrets(&self, at: &WalkPosition, late: &[&Step]) -> Result<(), HaltedStep> {
-        let is_late = |step: &Step| late.iter().any(|late| late.path == step.path || late.encloses(&step.path));
-        for source in self.plan.runbook.all_steps() {
-            if !is_late(source) && self.is_read(at, source, &is_late) {
-                self.step(&at.later_at(source), source).await?;
-            }
-        }
-        Ok(())
     }
 }
 

@@ -1,5 +1,7 @@
 //! Decides what a step does on one host: start, ask the host, or keep an earlier outcome.
 
+use std::sync::Arc;
+
 use crate::position::RedoWork;
 use refloat_action::RerunEffect;
 use refloat_action::fleet::Placement;
@@ -21,8 +23,8 @@ pub(crate) struct Turn<'a> {
     pub(crate) effect: RerunEffect,
     /// The indexes of the items and batches around it.
     pub(crate) pass: &'a [u32],
-    /// The hosts of the innermost batch.
-    pub(crate) batch: Option<&'a [String]>,
+    /// The hosts of each batch around it.
+    pub(crate) batches: &'a [Arc<[String]>],
     pub(crate) redo: &'a RedoWork,
 }
 
@@ -81,10 +83,10 @@ pub(crate) fn decide(state: &RunState, memory: Option<&ResumeMemory>, turn: &Tur
 
 /// A host outside of the batches, such as a load balancer, has its turn in each.
 fn was_for_another_batch(state: &RunState, last: &UnitState, turn: &Turn<'_>) -> bool {
-    let is_outside = |batch: &[String]| turn.first.about.as_ref().is_some_and(|subject| !batch.contains(subject));
+    let is_outside = |batch: &Arc<[String]>| turn.first.about.as_ref().is_some_and(|subject| !batch.contains(subject));
     let openings = state.step(&turn.first.step, turn.first.phase).into_iter().flat_map(|step| &step.openings);
     let mut here = openings.filter(|opening| turn.pass.starts_with(&opening.pass));
-    turn.batch.is_some_and(is_outside) && !here.any(|opening| opening.units.contains(&last.start.key))
+    turn.batches.iter().any(is_outside) && !here.any(|opening| opening.units.contains(&last.start.key))
 }
 
 #[cfg(test)]
@@ -119,7 +121,7 @@ mod tests {
         let again = ResumeOptions { retry_failed: matches!(process, Process::Retry), ..ResumeOptions::default() };
         let memory = ResumeMemory { state: history.state().clone(), again };
         let memory = if matches!(process, Process::Same) { None } else { Some(&memory) };
-        decide(history.state(), memory, &Turn { first, effect, pass: &[], batch: None, redo: &RedoWork::default() })
+        decide(history.state(), memory, &Turn { first, effect, pass: &[], batches: &[], redo: &RedoWork::default() })
     }
 
     #[test]

@@ -7,7 +7,7 @@ use indexmap::IndexSet;
 use crate::outputs::{self, HIDDEN};
 use crate::position::group::EnteredGroup;
 use crate::position::{WalkPosition, is_within};
-use crate::stop::{RunStop, StopKind};
+use crate::stop::{RunStop, StopKind, on_failure};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::secret::{MASK, Redacted};
@@ -15,7 +15,7 @@ use refloat_event::{
     LeftHost, MatchedLine, RecordedQuestion, RunState, StepOpening, StepOutcome, Unit, UnitPhase, UnitState,
 };
 use refloat_plan::CurrentItems;
-use refloat_runbook::Step;
+use refloat_runbook::{OnFailure, Step};
 use refloat_template::Value;
 use refloat_watch::LineMatch;
 
@@ -52,12 +52,25 @@ impl ResumeMemory {
     }
 
     /// Whether an opening ended well and no part of it must run again.
-    fn ended_well(&self, step: &str, pass: &[u32], hosts: &[String]) -> bool {
-        let outcome = self.opening(step, pass, hosts).and_then(|opening| opening.outcome.as_ref());
+    fn ended_well(&self, step: &Step, pass: &[u32], hosts: &[String]) -> bool {
+        let outcome = self.opening(&step.path, pass, hosts).and_then(|opening| opening.outcome.as_ref());
+        // `on_failure: continue` lets a group end well, but the failure still counts at the end of the run
+        let went_on = |inner: &Step| {
+            matches!(on_failure(inner), Some(OnFailure::Continue | OnFailure::Ask))
+                && self.has_failed(&inner.path, pass)
+        };
         outcome.is_some_and(StepOutcome::is_good)
-            && !self.is_wanted_again(step)
-            && super::begun::open_units(&self.state, step, pass).next().is_none()
-            && !(self.again.retry_failed && self.has_failed_inside(step, pass))
+            && !self.is_wanted_again(&step.path)
+            && super::begun::open_units(&self.state, &step.path, pass).next().is_none()
+            && !(self.again.retry_failed && self.has_failed_inside(&step.path, pass))
+            && !step.and_inside().into_iter().skip(1).any(went_on)
+    }
+
+    /// Whether a step has ended badly in this pass, or in a loop within it.
+    fn has_failed(&self, step: &str, pass: &[u32]) -> bool {
+        let openings = self.state.step(step, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
+        let mut here = openings.filter(|opening| opening.pass.starts_with(pass));
+        here.any(|opening| opening.outcome.as_ref().is_some_and(|outcome| !outcome.is_good()))
     }
 
     /// Whether a step was at least partly undone, and the run continues past it.
@@ -68,12 +81,10 @@ impl ResumeMemory {
     /// Whether the run continued after a failure inside a step, or a host left this nested step. Hosts that left a group which
     /// still ended well are not retried.
     fn has_failed_inside(&self, step: &str, pass: &[u32]) -> bool {
-        let failed = |opening: &StepOpening| {
-            opening.pass.starts_with(pass) && opening.outcome.as_ref().is_some_and(|outcome| !outcome.is_good())
-        };
-        let inside = self.state.steps().filter(|known| known.phase == UnitPhase::Apply && is_within(&known.step, step));
+        let mut inside =
+            self.state.steps().filter(|known| known.phase == UnitPhase::Apply && is_within(&known.step, step));
         let mut left = self.state.left().iter().filter(|left| left.step == step && step.contains('/'));
-        inside.flat_map(|known| &known.openings).any(failed) || left.any(|left| left.pass.starts_with(pass))
+        inside.any(|known| self.has_failed(&known.step, pass)) || left.any(|left| left.pass.starts_with(pass))
     }
 
     /// Whether a change of a step or its members was undone, ignoring hosts that have left the step.
@@ -176,7 +187,7 @@ impl ResumeMemory {
     /// Whether a step ended well and must not run again.
     pub(crate) fn stands(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> bool {
         let anew = self.again.skip.contains(&step.path) || at.redo.steps.contains(&step.path);
-        !anew && !self.retries_inside(at, step) && self.ended_well(&step.path, &at.pass, hosts)
+        !anew && !self.retries_inside(at, step) && self.ended_well(step, &at.pass, hosts)
     }
 
     /// Whether a step ended well in every pass within this place, and must not run again.
@@ -185,7 +196,7 @@ impl ResumeMemory {
         let mut here = openings
             .filter(|opening| opening.pass.starts_with(&at.pass) || at.pass.starts_with(&opening.pass))
             .peekable();
-        here.peek().is_some() && here.all(|opening| self.ended_well(&step.path, &opening.pass, &opening.hosts))
+        here.peek().is_some() && here.all(|opening| self.ended_well(step, &opening.pass, &opening.hosts))
     }
 
     /// Whether a finished round has work left: a unit without an outcome, or a tolerated failure that is now retried or skipped.
@@ -197,7 +208,7 @@ impl ResumeMemory {
     }
 
     /// Whether a host is retried that failed inside a step, and so left a group around it.
-    fn retries_inside(&self, at: &WalkPosition, step: &Step) -> bool {
+    pub(super) fn retries_inside(&self, at: &WalkPosition, step: &Step) -> bool {
         let retried = |left: &LeftHost| {
             left.pass.starts_with(&at.pass)
                 && at.may_tolerate(std::slice::from_ref(&left.host))

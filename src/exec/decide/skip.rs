@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use crate::operator::ExpectedAnswer;
 use refloat_base::secret::{Redacted, Redactor};
-use refloat_event::{RunHeader, SkipReason, StepOutcome};
+use refloat_event::{RecordedQuestion, RunHeader, SkipReason, StepOutcome, StepState};
 use refloat_plan::{self as plan, Plan};
 use refloat_runbook::Step;
 
@@ -14,7 +15,7 @@ use super::memory::ResumeMemory;
 pub(crate) struct SkippedSteps(HashMap<String, SkipCause>);
 
 impl SkippedSteps {
-    /// Collects the steps before the run's `from` step, and those that `--skip` names.
+    /// Collects the steps before the run's `from` step, and those that `--skip` names or has skipped before.
     pub(crate) fn new(plan: &Arc<Plan>, header: &RunHeader, memory: Option<&ResumeMemory>) -> Self {
         let mut skips = HashMap::new();
         if let Some(from) = &header.from {
@@ -22,7 +23,8 @@ impl SkippedSteps {
             skips.extend(before.into_iter().map(|path| (path, SkipCause::BeforeStart(from.clone()))));
         }
         skips.extend(header.skip.iter().map(|path| (path.clone(), SkipCause::ByOperator(header.operator.clone()))));
-        if let Some(ResumeMemory { again, .. }) = memory {
+        if let Some(ResumeMemory { state, again }) = memory {
+            skips.extend(state.steps().filter_map(|step| Some((step.step.clone(), earlier_skip(step)?))));
             skips.extend(again.skip.iter().map(|path| (path.clone(), SkipCause::ByOperator(again.skipped_by.clone()))));
         }
         Self(skips)
@@ -31,6 +33,21 @@ impl SkippedSteps {
     pub(crate) fn reason(&self, step: &Step) -> Option<SkipCause> {
         self.0.get(&step.path).cloned()
     }
+}
+
+/// A `--skip` that has taken effect holds for the rest of the run. A skip in answer to a question is for that question.
+fn earlier_skip(step: &StepState) -> Option<SkipCause> {
+    step.openings.iter().find_map(|opening| {
+        let mut answers = opening.answers.iter().filter_map(RecordedQuestion::accepted);
+        match &opening.outcome {
+            Some(StepOutcome::Skipped { code: SkipReason::ByOperator, reason })
+                if !answers.any(|(_, text)| text == ExpectedAnswer::SKIP) =>
+            {
+                Some(SkipCause::AsBefore(reason.to_string()))
+            }
+            _ => None,
+        }
+    })
 }
 
 #[derive(Clone, Debug)]
@@ -48,6 +65,8 @@ pub(crate) enum SkipCause {
     BeforeStart(String),
     /// Holds the operator's name, and the reason if one was given.
     ByOperator(String),
+    /// An operator has skipped it in an earlier process. Holds the sentence of that skip.
+    AsBefore(String),
     /// The step has `undo: none`, with this `why` or an empty one.
     NoUndo(String),
     /// Holds the message of an optional confirmation in an unattended run.
@@ -68,6 +87,7 @@ impl SkipCause {
             Self::BeforeStart(from) => (SkipReason::BeforeStart, format!("the run started at `{from}`")),
             Self::Ended(end) => (SkipReason::Ended, format!("after the end at `{end}`")),
             Self::ByOperator(who) => (SkipReason::ByOperator, format!("skipped by {who}")),
+            Self::AsBefore(sentence) => (SkipReason::ByOperator, sentence.clone()),
             Self::NoUndo(why) => (
                 SkipReason::NoUndo,
                 if why.is_empty() { "undo: none".to_owned() } else { format!("undo: none. {why}") },

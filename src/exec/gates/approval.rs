@@ -157,7 +157,7 @@ impl VoteCollector<'_> {
         let skipped: Vec<&str> = steps.iter().filter(|step| self.is_skipped_by_user(step)).map(|s| &*s.path).collect();
         let facts = [
             ("hosts", Some(hosts.join(", "))),
-            ("batch", at.batch.as_ref().map(|batch| batch.join(", "))),
+            ("batch", at.batch().map(|batch| batch.join(", "))),
             ("item", self.describe_item(at, step).map(hidden)),
             ("skipped", Some(skipped.join(", "))),
             ("answer", answer.map(|answer| hidden(answer.to_owned()))),

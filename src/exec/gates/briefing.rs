@@ -52,7 +52,7 @@ impl GateBriefing {
         let has_ended = |path: &str| state.step(path, UnitPhase::Apply).is_some_and(|step| step.stage.is_closed());
         let is_over =
             |step: &Step| skips.reason(step).is_some() || before.contains(&*step.path) && has_ended(&step.path);
-        let place = AtGate { step: &gate.path, items: at.scope.items(), batch: at.batch.as_deref(), is_over: &is_over };
+        let place = AtGate { step: &gate.path, items: at.scope.items(), batch: at.batch(), is_over: &is_over };
         let mut steps = plan::preview_at(&place, &scope, log.redactor());
         for step in steps.iter_mut().filter(|step| step.done) {
             let skip = all.iter().find(|one| one.path == step.step).and_then(|one| skips.reason(one));

@@ -238,7 +238,7 @@ impl Gates<'_> {
         let ask = self.ask(at, question, Some(gate), step, hosts);
         let Some(kept) = self.recorded_answer(at, step, hosts) else { return ask.await };
         // in a batch, ask anyway: the question also pauses the batch
-        if step.flow.has_items() && at.batch.is_none() {
+        if step.flow.has_items() && at.batches.is_empty() {
             self.silent.lock().clear();
             return Ok(kept);
         }

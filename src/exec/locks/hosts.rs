@@ -161,7 +161,7 @@ impl HostLocks<'_> {
                     continue;
                 }
                 Err(error) => {
-                    return Err(RunStop::of(StopKind::Failed, error.reason().prefixed(host)).on([host]).into());
+                    return Err(RunStop::of(StopKind::Unready, error.reason().prefixed(host)).on([host]).into());
                 }
             }
             reached.push(host);
@@ -228,7 +228,7 @@ impl HostLocks<'_> {
 
 /// Judges the locks of the hosts for a run that goes on. A silent host counts only if no other has answered.
 fn lost_right(answers: &[(&str, Result<LockListing, LinkError>)], over: Option<&String>) -> Option<RunStop> {
-    let refuse = |why: String, host: &str| RunStop::new(StopKind::Refused, ReasonCode::Locked, why).on([host]);
+    let refuse = |why: String, host: &str| RunStop::new(StopKind::Unready, ReasonCode::Locked, why).on([host]);
     let mut successors =
         answers.iter().filter_map(|(host, answer)| Some((host, answer.as_ref().ok()?.successor.as_ref()?)));
     if let Some((host, run)) = successors.find(|(_, run)| over != Some(run)) {
@@ -247,7 +247,7 @@ fn lost_right(answers: &[(&str, Result<LockListing, LinkError>)], over: Option<&
 
 fn refusal(host: &str, holder: &LockHolder) -> RunStop {
     let run = &holder.run;
-    RunStop::new(StopKind::Refused, ReasonCode::Locked, format!("{host} is {holder}"))
+    RunStop::new(StopKind::Unready, ReasonCode::Locked, format!("{host} is {holder}"))
         .next(format!("to watch or resume it, where it was started: refloat attach {run}, refloat resume {run}"))
         .next(format!(
             "to take over its hosts: the same command with --takeover {run}; run {run} can start nothing more there"

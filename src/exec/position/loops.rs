@@ -44,15 +44,24 @@ impl LoopItems {
 
     /// Returns the place in the scope of a step, for one of its items.
     pub(crate) fn place_of(&self, at: &WalkPosition, step: &Step, item: Option<u32>) -> WalkPosition {
-        at.with(at.scope.around(&step.path).of_items(self.items_of(step, item)))
+        let scope = at.scope.around(&step.path);
+        at.with(
+            self.find(step, item)
+                .map_or_else(|| scope.of_items(None), |(path, items)| scope.back_at_item(&path, items)),
+        )
     }
 
     /// Returns the item with this index in the innermost loop around a step.
     pub(crate) fn items_of(&self, step: &Step, item: Option<u32>) -> Option<CurrentItems> {
+        Some(self.find(step, item)?.1)
+    }
+
+    /// The same with the path of that loop.
+    fn find(&self, step: &Step, item: Option<u32>) -> Option<(String, CurrentItems)> {
         let loops = self.0.lock();
         let around = loops.iter().filter(|(path, _)| is_within(&step.path, path));
-        let (_, lists) = around.max_by_key(|(path, _)| path.len())?;
-        lists.get(usize::try_from(item?).ok()?).cloned()
+        let (path, lists) = around.max_by_key(|(path, _)| path.len())?;
+        Some((path.clone(), lists.get(usize::try_from(item?).ok()?)?.clone()))
     }
 }
 

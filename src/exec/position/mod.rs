@@ -35,8 +35,8 @@ pub(crate) struct WalkPosition {
     /// The index in an `undo` list.
     pub(crate) entry: Option<u32>,
     pub(crate) redo: Arc<RedoWork>,
-    /// The hosts of the innermost batch; `None` outside a rolling step.
-    pub(crate) batch: Option<Arc<[String]>>,
+    /// The hosts of each enclosing batch, outermost first.
+    pub(crate) batches: Vec<Arc<[String]>>,
     /// The enclosing branches of `parallel_steps`, outermost first.
     pub(crate) branches: Vec<ForkBranch>,
     /// Whether this is a duty or its proof, after the end of the run. Then `set` runs again, and symptoms are not rechecked.
@@ -71,7 +71,7 @@ impl WalkPosition {
             phase: UnitPhase::Apply,
             entry: None,
             redo: Arc::default(),
-            batch: None,
+            batches: Vec::new(),
             branches: Vec::new(),
             late: false,
             end: ReachedEnd::default(),
@@ -86,7 +86,7 @@ impl WalkPosition {
             scope: self.scope.same(),
             pass: self.pass.clone(),
             redo: Arc::clone(&self.redo),
-            batch: self.batch.clone(),
+            batches: self.batches.clone(),
             branches: self.branches.clone(),
             end: self.end.clone(),
             excluded: Arc::clone(&self.excluded),
@@ -128,7 +128,13 @@ impl WalkPosition {
 
     /// Enters a batch of a step.
     pub(crate) fn of_batch(&self, n: u32, hosts: &[String]) -> Self {
-        Self { batch: Some(hosts.into()), ..self.in_pass([&self.pass[..], &[n]].concat()) }
+        let batches = self.batches.iter().cloned().chain([hosts.into()]).collect();
+        Self { batches, ..self.in_pass([&self.pass[..], &[n]].concat()) }
+    }
+
+    /// The hosts of the innermost batch.
+    pub(crate) fn batch(&self) -> Option<&[String]> {
+        self.batches.last().map(|batch| &**batch)
     }
 
     /// Gives the steps of a rolling group the results of this batch alone. `others` are the hosts of its other batches.

@@ -209,7 +209,7 @@ impl<'a> Recheck<'a> {
             self.run.note(Some(self.step), text).await?;
             let (before, after) = self.companions(backup);
             for step in before.into_iter().chain([backup]).chain(after) {
-                self.unless_cancelled().await?;
+                self.run.cancel.refuse_new_work().await?;
                 let only = if step.path == backup.path { Some(&hosts[..]) } else { None };
                 self.repeat(step, only, count).await.map_err(|halt| self.not_saved(backup, halt))?;
             }

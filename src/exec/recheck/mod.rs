@@ -21,7 +21,7 @@ mod verdict;
 
 use crate::position::{WalkPosition, is_within};
 use crate::run::Run;
-use crate::stop::{Halt, RunStop};
+use crate::stop::Halt;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
 use refloat_base::task::join_all;
@@ -80,7 +80,7 @@ impl Run {
             if gaps.count() == seen {
                 look.save_again(&grounds).await?;
             }
-            look.unless_cancelled().await?;
+            self.cancel.refuse_new_work().await?;
             for ground in &grounds {
                 gaps.rechecked(&ground.step.path, seen);
             }
@@ -122,10 +122,6 @@ impl<'a> Recheck<'a> {
             StepBody::Pick(picks) => picks.iter().filter_map(|pick| self.judge_pick(ground, pick)).collect(),
             _ => self.judge_backup(ground).into_iter().collect(),
         })
-    }
-
-    async fn unless_cancelled(&self) -> Result<(), RunStop> {
-        if self.run.cancel.ends().await { Err(RunStop::cancelled("cancelled before this step")) } else { Ok(()) }
     }
 
     /// The place of a step in the order of the run.

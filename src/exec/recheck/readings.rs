@@ -30,7 +30,8 @@ impl Recheck<'_> {
     }
 
     async fn read(&self, step: &Step) -> Result<(), RunStop> {
-        let at = &self.at.with(self.at.scope.around(&step.path).clone());
+        let items = self.run.progress.loops.items_of(step, self.at.scope.index());
+        let at = &self.at.with(self.at.scope.around(&step.path).of_items(items).clone());
         self.read_into(at, step).await?;
         self.run.progress.gaps.keep_reading(&step.path, at.scope.same());
         Ok(())

@@ -69,7 +69,7 @@ impl Run {
                 let meant = hosts_with(step, &hosts, &items);
                 self.replay_batches(&at.of_item(items), state, step, &meant);
                 for id in &ids {
-                    at.scope.end_item(id, index);
+                    at.scope.end_item(id, &step.path, index);
                 }
             }
             for id in &ids {
@@ -127,8 +127,10 @@ impl Run {
         let id = &step.id.value;
         // with several executors for one host, the first one's outputs count
         for unit in last_units(state, at, step, hosts).into_iter().rev() {
-            if let Err(stop) = replay_unit(at, step, unit) {
-                let host = unit.start.unit.about.as_deref().unwrap_or_default();
+            let host = unit.start.unit.about.as_deref().unwrap_or_default();
+            if is_passed_by_done_when(state, step, unit) {
+                at.scope.outcome(id, host, "ok");
+            } else if let Err(stop) = replay_unit(at, step, unit) {
                 at.scope.lose(id, host, &stop.reason.text);
             }
         }
@@ -226,4 +228,15 @@ fn left_out(opening: &StepOpening) -> impl Iterator<Item = (&str, &str)> {
         }
         _ => None,
     })
+}
+
+/// Whether a unit has failed, and its step has ended well all the same: `done_when` held before the next attempt.
+fn is_passed_by_done_when(state: &RunState, step: &Step, unit: &UnitState) -> bool {
+    let has_failed = unit.end.as_ref().is_some_and(|end| !end.outcome.is_good());
+    let has_left = || state.left().iter().any(|left| left.step == step.path && left.host == unit.start.unit.host());
+    let has_passed = || {
+        let last = state.step(&step.path, UnitPhase::Apply).and_then(|known| known.openings_in(&unit.pass).last());
+        last.is_some_and(|opening| matches!(opening.outcome, Some(StepOutcome::Ok | StepOutcome::Changed)))
+    };
+    has_failed && !step.done_when.is_empty() && !has_left() && has_passed()
 }

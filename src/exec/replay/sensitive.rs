@@ -1,7 +1,8 @@
 //! Finds the sensitive values that a resumed run must ask for again, since the journal does not store them.
 
-use crate::position::WalkPosition;
+use crate::position::{WalkPosition, is_within};
 use crate::run::Run;
+use crate::stop::HaltedStep;
 use refloat_event::UnitPhase;
 use refloat_plan as plan;
 use refloat_runbook::{Gate, GateInput, Step, StepBody};
@@ -19,6 +20,17 @@ impl Run {
             };
             self.is_read(at, source, &is_to_come)
         })
+    }
+
+    /// Asks again for the sensitive values that the `steps` or their members read.
+    pub(crate) async fn ask_for_secrets(&self, at: &WalkPosition, steps: &[&Step]) -> Result<(), HaltedStep> {
+        let is_reader = |step: &Step| steps.iter().any(|reader| is_within(&step.path, &reader.path));
+        for source in self.plan.runbook.all_steps() {
+            if !is_reader(source) && self.is_read(at, source, &is_reader) {
+                self.driver.walk_again(self, &at.later_at(source), source).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Whether `source` provided a sensitive value that a `wanted` step reads, directly or through a sensitive `set`.

@@ -33,8 +33,8 @@ impl Run {
             self.sort_placements(at, step, placements, action.effect()).await?;
         let at = &self.named_for(at, step, fresh.iter().chain(&asked));
         // judge `done_when` only on hosts where the step has not started
-        let begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);
-        let (begun, new): (Vec<String>, Vec<String>) = hosts.into_iter().partition(begun);
+        let has_begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);
+        let (begun, new): (Vec<String>, Vec<String>) = hosts.into_iter().partition(has_begun);
         // an earlier copy must not count for a backup that is made again
         let (done, new) = if at.redo.copies.is_some() {
             (Vec::new(), new)
@@ -50,13 +50,12 @@ impl Run {
         {
             return Ok(StepSuccess::Skipped(why));
         }
-        if !fresh.is_empty() && action.effect() != RerunEffect::Reads {
-            Box::pin(self.require_consent(at, step)).await?;
-            Box::pin(self.gates().approve_first_change(at, step)).await?;
-        }
         let hosts = [begun, new].concat();
-        let claimed = self.before_it_acts(at, action, step, &fresh, &asked).await?;
-        let begun = [vec![false; fresh.len()], claimed].concat();
+        let has_arrived = self.ask_which_have_arrived(at, action, step, &asked).await?;
+        let unarrived = asked.iter().zip(&has_arrived).filter(|(_, has_arrived)| !**has_arrived);
+        let starting: Vec<Attempt> = fresh.iter().chain(unarrived.map(|(attempt, _)| attempt)).cloned().collect();
+        Box::pin(self.check_before_start(at, step, action.effect(), &starting)).await?;
+        let has_arrived = [vec![false; fresh.len()], has_arrived].concat();
         let mut attempts = [fresh, asked].concat();
         let ended = if changed { StepSuccess::Changed } else { StepSuccess::Ok };
         if attempts.is_empty() && (step.watch.is_none() || failed.is_some() || hosts.is_empty()) {
@@ -75,7 +74,7 @@ impl Run {
             failed.map_or(Ok(()), Err)?;
             return self.guards().follow_up(at, step, done, hosts).await.map(|()| StepSuccess::Changed);
         }
-        self.units().restage(&mut attempts, &ready, &begun).await?;
+        self.units().restage(&mut attempts, &ready, &has_arrived).await?;
         let elsewhere = attempts.iter().any(|attempt| attempt.placement.is_elsewhere());
         let acting: Vec<_> = if elsewhere {
             Vec::new()
@@ -83,7 +82,7 @@ impl Run {
             attempts.iter().map(|attempt| attempt.placement.subject.clone()).collect()
         };
         let mut watching = self.watch(at, step, &hosts, &acting).await?;
-        let parts = self.units().begin(at, action, step, &attempts, ready, begun).await?;
+        let parts = self.units().begin(at, action, step, &attempts, ready, has_arrived).await?;
         let logs: Vec<LogsToMark> = parts.iter().map(|part| watching.logs(&part.placement.subject)).collect();
         // an action that waits for a state can stop early when its log shows a forbidden line
         let waits = action.effect() == RerunEffect::Idempotent;
@@ -111,6 +110,22 @@ impl Run {
         watching.until_settled(self, at, step, &hosts).await?;
         self.guards().follow_up(at, step, done, hosts).await?;
         Ok(if changed { StepSuccess::Changed } else { ended })
+    }
+
+    /// Whether each attempt that an earlier process has recorded has reached its host. No guard is asked for those: it might
+    /// see their effect.
+    async fn ask_which_have_arrived(
+        &self,
+        at: &WalkPosition,
+        action: &dyn Action,
+        step: &Step,
+        asked: &[Attempt],
+    ) -> Result<Vec<bool>, Halt> {
+        // from this lock on, no request of the earlier process can start anything
+        if !asked.is_empty() && action.effect() != RerunEffect::Reads {
+            self.locks().acquire(at, &step.path).await?;
+        }
+        Ok(self.units().claimed(at, step, asked).await)
     }
 
     /// Keeps the outputs and the outcome of each host, and adds the failures to `failed`. Returns whether a host has changed.
@@ -160,44 +175,5 @@ impl Run {
             at.scope.outcome(&step.id.value, host, outcome);
         }
         Ok(changed)
-    }
-
-    /// Judges what has aged, checks the advice, locks the hosts and rechecks `still` and the stops.
-    /// Returns whether each `asked` attempt has started on its host.
-    async fn before_it_acts(
-        &self,
-        at: &WalkPosition,
-        action: &dyn Action,
-        step: &Step,
-        fresh: &[Attempt],
-        asked: &[Attempt],
-    ) -> Result<Vec<bool>, Halt> {
-        let acts = !fresh.is_empty() || !asked.is_empty();
-        let hosts: Vec<String> = fresh.iter().chain(asked).map(|turn| turn.placement.subject.clone()).collect();
-        if acts && action.effect() != RerunEffect::Reads {
-            // before the lock, so that a refused run takes no host over
-            if asked.is_empty() {
-                Box::pin(self.recheck(at, step, &hosts, &[])).await?;
-            }
-            Box::pin(self.guards().keep_advice(at, step, &hosts)).await?;
-            self.locks().acquire(at, &step.path).await?;
-            self.units().check_marked_attempts(at, step, fresh).await?;
-        }
-        // skip the guards if every attempt has started: they might see its effect
-        let claimed = self.units().claimed(at, step, asked).await;
-        let unclaimed = || asked.iter().zip(&claimed).filter(|(_, claimed)| !**claimed).map(|(attempt, _)| attempt);
-        if !fresh.is_empty() || claimed.contains(&false) {
-            if !asked.is_empty() && action.effect() != RerunEffect::Reads {
-                let unstarted: Vec<_> = unclaimed().map(|attempt| attempt.unit.key()).collect();
-                Box::pin(self.recheck(at, step, &hosts, &unstarted)).await?;
-            }
-            self.guards().recheck_still(at, step).await?;
-        }
-        if action.effect() != RerunEffect::Reads {
-            let hosts: Vec<&str> =
-                fresh.iter().chain(unclaimed()).map(|turn| turn.placement.executor.as_str()).collect();
-            Box::pin(self.guards().require_stopped(at, step, &hosts)).await?;
-        }
-        Ok(claimed)
     }
 }

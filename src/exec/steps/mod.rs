@@ -1,6 +1,7 @@
 //! The kinds of steps, as a real run executes them.
 
 mod act;
+mod before_change;
 mod controller;
 mod end;
 mod own_question;

@@ -17,7 +17,7 @@ impl Undoer<'_> {
     pub(crate) fn manual_steps(&self, at: &WalkPosition, state: &RunState, backs: &[UndoBatch<'_>]) -> Vec<String> {
         let mut all = Vec::new();
         for back in backs {
-            let at = &self.loops.place_of(at, back.step, back.item);
+            let at = &back.place(at, self.loops);
             all.extend(back.placements.keys().filter_map(|placement| self.manual_step(at, state, back, placement)));
         }
         all

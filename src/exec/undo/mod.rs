@@ -121,7 +121,12 @@ impl Undoer<'_> {
         self.leave_started(at, &backs, &mut left).await?;
         let mut by_hand = Vec::new();
         for back in &backs {
-            let place = back.in_its_batch(&state, self.loops.place_of(at, back.step, back.item));
+            if self.units.cancel.ends().await {
+                let why = format!("{}; cancelled before `{}` was undone", stop.reason, back.step.path);
+                let rest = format!("to undo the rest: refloat undo {}", self.log.run());
+                return Ok(RunStop { kind: StopKind::Unknown, ..stop.saying(why) }.next(rest));
+            }
+            let place = back.place(at, self.loops);
             let secret = back.step.sensitive.then(|| self.log.conceal());
             let span = debug_span!("undo", path = %back.step.path);
             Box::pin(self.undo_step(&place.undoing(), back, &mut left)).instrument(span).await?;
@@ -171,7 +176,7 @@ impl Undoer<'_> {
         left: &mut Left,
     ) -> Result<(), JournalError> {
         for back in backs.iter().filter(|back| back.step.body.key() == "move" && back.step.undo.has_auto()) {
-            let at = &self.loops.place_of(at, back.step, back.item);
+            let at = &back.place(at, self.loops);
             for Placement { subject, executor } in back.placements.keys() {
                 if left.contains_key(subject) {
                     continue;

@@ -8,6 +8,7 @@ use std::collections::HashMap;
 
 use indexmap::{IndexMap, IndexSet};
 
+use crate::position::loops::LoopItems;
 use crate::position::{WalkPosition, is_within};
 use refloat_action::PreparedAction;
 use refloat_action::fleet::Placement;
@@ -20,6 +21,8 @@ use refloat_runbook::{Step, StepBody, UndoStrategy};
 pub(crate) struct UndoBatch<'a> {
     pub(crate) step: &'a Step,
     pub(crate) item: Option<u32>,
+    /// The items and batches around the step when it ran.
+    pass: Vec<u32>,
     /// Whether files that were written before it are restored, so that a service must read them again.
     pub(crate) follows_files: bool,
     /// The attempts to undo at each placement, oldest first.
@@ -37,16 +40,10 @@ impl UndoBatch<'_> {
         if self.repeats() { action.with_repeat().unwrap_or(action) } else { action }
     }
 
-    /// The place with the results of the batch in which its units ran, if that is one batch.
-    pub(crate) fn in_its_batch(&self, state: &RunState, at: WalkPosition) -> WalkPosition {
-        let openings = state.step(&self.step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
-        let keys: IndexSet<&UnitKey> = self.placements.values().flatten().collect();
-        let own = openings.filter(|opening| opening.units.iter().any(|key| keys.contains(key)));
-        let passes: IndexSet<&[u32]> = own.map(|opening| opening.pass.as_slice()).collect();
-        match passes.first() {
-            Some(pass) if passes.len() == 1 && !pass.is_empty() => at.with(at.scope.back_in_pass(self.step, pass)),
-            _ => at,
-        }
+    /// The place with the item and the results that its units had.
+    pub(crate) fn place(&self, at: &WalkPosition, loops: &LoopItems) -> WalkPosition {
+        let at = loops.place_of(at, self.step, self.item);
+        if self.pass.is_empty() { at } else { at.with(at.scope.back_in_pass(self.step, &self.pass)) }
     }
 
     pub(crate) fn hosts(&self) -> IndexSet<&str> {
@@ -76,17 +73,26 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
     parts.sort_by_cached_key(|part| std::cmp::Reverse(newest(part)));
     let mut backs: Vec<UndoBatch<'a>> = Vec::new();
     for (Part { step, item, placement, keys }, follows_files) in behind_files(state, parts, &restored, &order) {
+        let pass = keys.last().and_then(|key| state.unit(key)).map(|unit| unit.pass.clone()).unwrap_or_default();
         // hosts that took turns at one file are undone in turns
         let writes = matches!(&step.body, StepBody::Action(action) if action.writes_files());
         let shares =
             |back: &UndoBatch<'_>| writes && back.placements.keys().any(|other| other.executor == placement.executor);
         match backs.last_mut().filter(|back| {
-            std::ptr::eq(back.step, step) && (back.item, back.follows_files) == (item, follows_files) && !shares(back)
+            std::ptr::eq(back.step, step)
+                && (back.item, &back.pass, back.follows_files) == (item, &pass, follows_files)
+                && !shares(back)
         }) {
             // keep placements in the order in which they ran
             Some(back) => drop(back.placements.shift_insert(0, placement, keys)),
             None => {
-                backs.push(UndoBatch { step, item, follows_files, placements: IndexMap::from([(placement, keys)]) });
+                backs.push(UndoBatch {
+                    step,
+                    item,
+                    pass,
+                    follows_files,
+                    placements: IndexMap::from([(placement, keys)]),
+                });
             }
         }
     }

@@ -109,9 +109,9 @@ impl Undoer<'_> {
     /// The hosts on which something cannot be undone, and why.
     pub(crate) async fn obstacles(&self, at: &WalkPosition, backs: &[UndoBatch<'_>]) -> Left {
         let mut left = Left::new();
-        for back @ UndoBatch { step, item, placements, .. } in backs {
+        for back @ UndoBatch { step, placements, .. } in backs {
             let step = *step;
-            let at = &self.loops.place_of(at, step, *item);
+            let at = &back.place(at, self.loops);
             let mut copies = Vec::new();
             for (placement, keys) in placements {
                 let UndoStrategy::List(entries) = &step.undo else { continue };

@@ -12,7 +12,7 @@ use super::Units;
 
 impl Units<'_> {
     pub(crate) fn decide_on(&self, at: &WalkPosition, first: &Unit, effect: RerunEffect) -> Decision {
-        let turn = Turn { first, effect, pass: &at.pass, batch: at.batch.as_deref(), redo: &at.redo };
+        let turn = Turn { first, effect, pass: &at.pass, batches: &at.batches, redo: &at.redo };
         self.log.with_state(|state| decide(state, self.memory, &turn))
     }
 

@@ -30,13 +30,12 @@ impl Run {
         &self,
         at: &WalkPosition,
         step: &Step,
-        hosts: (&[String], &[String]),
         mut result: Result<(), HaltedStep>,
     ) -> Result<(), HaltedStep> {
         if step.flow.always.is_empty() {
             return result;
         }
-        let at = at.doing_again(self.overtaken(at, step, hosts));
+        let at = at.doing_again(self.always_to_repeat(at, step));
         let kind = |result: &Result<(), HaltedStep>| match result {
             Err((_, Halt::Stop(stop))) => Some(stop.kind),
             _ => None,
@@ -63,18 +62,16 @@ impl Run {
     }
 
     /// Returns the `always` steps to repeat, because `--retry-failed` restarted a step of the group after they ran.
-    fn overtaken(&self, at: &WalkPosition, step: &Step, (batch, all): (&[String], &[String])) -> RedoWork {
+    fn always_to_repeat(&self, at: &WalkPosition, step: &Step) -> RedoWork {
         let mut again = RedoWork::clone(&at.redo);
         if self.memory.is_none() {
             return again;
         }
-        let item = at.scope.index();
         let always = |path: &str| step.flow.always.iter().any(|last| is_within(path, &last.path));
         self.log.with_state(|state| {
             let here = state.units().enumerate().filter(|(_, unit)| {
                 let of = &unit.start.unit;
-                let meant = of.about.as_ref().is_none_or(|about| batch.contains(about) || !all.contains(about));
-                of.phase == UnitPhase::Apply && of.item == item && meant && is_within(&of.step, &step.path)
+                of.phase == UnitPhase::Apply && unit.pass.starts_with(&at.pass) && is_within(&of.step, &step.path)
             });
             let (after, before): (Vec<_>, Vec<_>) = here.partition(|(_, unit)| always(&unit.start.unit.step));
             let latest = before.last().map(|(place, _)| *place);

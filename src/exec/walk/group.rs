@@ -44,13 +44,10 @@ impl Run {
         let at = at.without(done.iter().cloned());
         // hosts that leave the group still run its `always` steps
         let last = at.for_always();
-        let again = self.memory.as_ref().map_or_else(|| Ok(at.same()), |memory| memory.reenter(&at, step, &self.skips));
-        let inside = again.map_err(|stop| here(stop.into()))?.inside(EnteredGroup::new(
-            step,
-            batch,
-            &open,
-            std::mem::take(tally),
-        ));
+        let mut inside = at.inside(EnteredGroup::new(step, batch, &open, std::mem::take(tally)));
+        if let Some(memory) = &self.memory {
+            inside = memory.reenter(&inside, step, &self.skips).map_err(|stop| here(stop.into()))?;
+        }
         let mut result = if step.flow.parallel_steps {
             self.parallel(&inside, step).await
         } else {
@@ -59,7 +56,7 @@ impl Run {
         if result.is_ok() && !at.end.is_reached() && !at.has_batch_failed() {
             result = match self.after_last(&inside, step, &done, &open).await {
                 // a host that fails the final checks leaves the group, as after a failed step
-                Err(Halt::Stop(stop)) if EnteredGroup::is_of_hosts(step) => {
+                Err(Halt::Stop(stop)) if EnteredGroup::is_of_hosts(step) || step.on_failure.is_none() => {
                     let left =
                         self.tolerates(&inside, step, &mut FailureTally::default(), &stop).await.map_err(here)?;
                     if left { Ok(()) } else { Err(here(stop.into())) }
@@ -78,7 +75,7 @@ impl Run {
         }
         let result = result.inspect_err(|failed| self.stop_siblings(&at, step, failed));
         let result = self.undo_failed(&at, step, batch, left.failed, result).await;
-        self.always(&last, step, (batch, all), result).await.map(|()| StepSuccess::Ok)
+        self.always(&last, step, result).await.map(|()| StepSuccess::Ok)
     }
 
     /// Runs the steps of another runbook, in its own scope.
@@ -235,7 +232,7 @@ impl Run {
                 // a failed undo is never tolerated
                 if stop.kind == StopKind::Unknown { Err((step.path.clone(), stop.into())) } else { Ok(()) }
             }
-            Err((path, Halt::Stop(stop))) => {
+            Err((path, Halt::Stop(stop))) if stop.kind != StopKind::Unready => {
                 // undo only the failed hosts, or the whole batch if the failure names none
                 let failed: Vec<String> =
                     stop.hosts.iter().chain(left.keys()).filter(|host| batch.contains(host)).cloned().collect();

@@ -57,10 +57,7 @@ impl Run {
                 let Some(at) = &self.place_in_walk(at, step) else { continue };
                 let at = &self.admit(at, step).await.map_err(|stop| (step.path.clone(), stop.into()))?;
                 self.hook.before(&step.path).await;
-                if self.cancel.ends().await {
-                    let stop = RunStop::cancelled("cancelled before this step");
-                    return Err((step.path.clone(), stop.into()));
-                }
+                self.cancel.refuse_new_work().await.map_err(|stop| (step.path.clone(), stop.into()))?;
                 let ended = Box::pin(self.step(at, step)).instrument(debug_span!("step", path = %step.path)).await;
                 let ended = ended.inspect_err(|failed| self.stop_siblings(at, step, failed));
                 self.hook.after(&step.path).await;
@@ -165,7 +162,7 @@ impl Run {
             self.record([closed]).await.map_err(|error| here(error.into()))?;
         }
         match ended {
-            Err((path, Halt::Stop(stop))) => self.failed(at, step, path, stop).await,
+            Err((path, Halt::Stop(stop))) => self.apply_on_failure(at, step, &own, path, stop).await,
             other => other.map(|_| ()),
         }
     }
@@ -186,7 +183,14 @@ impl Run {
     }
 
     /// Applies the step's `on_failure`.
-    async fn failed(&self, at: &WalkPosition, step: &Step, path: String, stop: RunStop) -> Result<(), HaltedStep> {
+    async fn apply_on_failure(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        hosts: &[String],
+        path: String,
+        stop: RunStop,
+    ) -> Result<(), HaltedStep> {
         if matches!(stop.kind, StopKind::Unready | StopKind::Sibling) {
             return Err((path, stop.into()));
         }
@@ -198,6 +202,8 @@ impl Run {
         let decided = decided.map_err(|error| (path.clone(), error.into()))?;
         let group = matches!(step.body, StepBody::Group(_));
         let about_hosts = group && step.hosts.is_some();
+        // a group that fails stops halfway for all its hosts, so the others must not go on as if it were done
+        let strands_others = |stop: &RunStop| hosts.iter().any(|host| at.includes(host) && !stop.hosts.contains(host));
         match decided {
             // a group with `hosts` was already undone batch by batch, unless the operator chose the undo just now
             Some(OnFailure::Undo) if !about_hosts || written != decided => {
@@ -215,11 +221,13 @@ impl Run {
                 Ok(())
             }
             // a leaf step has already checked this in each wave
-            _ if group => match self.tolerates(at, step, &mut FailureTally::default(), &stop).await {
-                Ok(true) => Ok(()),
-                Ok(false) => Err((path, stop.into())),
-                Err(halt) => Err((path, halt)),
-            },
+            _ if group && !strands_others(&stop) => {
+                match self.tolerates(at, step, &mut FailureTally::default(), &stop).await {
+                    Ok(true) => Ok(()),
+                    Ok(false) => Err((path, stop.into())),
+                    Err(halt) => Err((path, halt)),
+                }
+            }
             _ => Err((path, stop.into())),
         }
     }
@@ -253,7 +261,7 @@ impl Run {
             }
             let now = self.batches(&item, step, meant.clone(), &mut tally(&meant)).await;
             for id in &ids {
-                at.scope.end_item(id, index);
+                at.scope.end_item(id, &step.path, index);
             }
             ended = now.and_then(|now| Ok(Some(now.after(ended?))));
             if ended.is_err() || at.end.is_reached() || at.has_batch_failed() {
@@ -372,7 +380,10 @@ impl Run {
                     attempt = attempt.max(stop.tried) + 1;
                     at = at.doing_again(self.units().units_to_retry(&at, step, &stop)?);
                 }
-                Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await? => {
+                Err(Halt::Stop(stop))
+                    if stop.hosts.iter().all(|host| hosts.contains(host))
+                        && self.tolerates(&at, step, tally, &stop).await? =>
+                {
                     hosts.retain(|host| !stop.hosts.contains(host));
                     if hosts.is_empty() {
                         return Ok(StepSuccess::Ok);

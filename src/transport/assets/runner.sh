@@ -286,9 +286,10 @@ rf_run() {
   rf_spool || { echo "$_N R $_q $_no"; return; }
   if [ -e "$_f" ]; then rf_attach; return; fi
   [ -n "$_setsid" ] || { echo "$_N R $_q nosetsid"; return; }
+  # before the lock: a restart may have lost the lock and the record of work that has run
+  rf_same "$_a1" || { echo "$_N R $_q rebooted"; return; }
   [ -z "$_T" ] || rf_has || { [ -e "${_T#* }" ] && _x=taken || _x=unlocked; echo "$_N R $_q $_x"; return; }
   [ -z "$_G" ] || rf_shares || { [ -e "$_G" ] && _x=taken || _x=unlocked; echo "$_N R $_q $_x"; return; }
-  rf_same "$_a1" || { echo "$_N R $_q rebooted"; return; }
   rf_up; _t0=$_U
   [ "$_a2" = 0 ] || [ "$_U" -le "$_a2" ] || { echo "$_N R $_q expired"; return; }
   set -C

@@ -128,12 +128,12 @@ impl StageLink {
         if let Some(record) = runner.record(&self.run, key) {
             return Ok(record);
         }
-        if self.token.lock().as_ref().is_some_and(|token| !runner.is_locked_with(token)) {
-            return Err(LinkError::NotStarted { reason: "this run no longer holds the lock of the host".to_owned() });
-        }
         if work.boot.as_ref().is_some_and(|boot| *boot != self.facts.boot_id) {
             let reason = "the host was restarted, and has no record of this step".to_owned();
             return Err(LinkError::Unknown { reason, begun: false, restarted: true });
+        }
+        if self.token.lock().as_ref().is_some_and(|token| !runner.is_locked_with(token)) {
+            return Err(LinkError::NotStarted { reason: "this run no longer holds the lock of the host".to_owned() });
         }
         let record = match CommandLine::parse(work, self.host) {
             Some(line) => {

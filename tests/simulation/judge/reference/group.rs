@@ -29,7 +29,6 @@ impl<'a> Walk<'a> {
             let grounds = self.grounds.len();
             let ended = self.batch(step, batch, &place, tally);
             self.grounds.truncate(grounds);
-            self.is_cut_short |= ended.is_err() && batch.last() != all.last();
             ended?;
             if self.has_batch_failed(&place) {
                 break;
@@ -49,7 +48,6 @@ impl<'a> Walk<'a> {
         let mut away = hosts.clone();
         away.retain(|host| self.was_troubled(*host) && self.guess());
         if !away.is_empty() && !self.tolerates(step, &away, place, tally)? {
-            self.is_cut_short = true;
             return Err(Halt::Failed(away));
         }
         hosts.retain(|host| !away.contains(host));
@@ -126,7 +124,8 @@ impl<'a> Walk<'a> {
         let checked = if failed.is_empty() { Ok(()) } else { Err(Halt::Failed(failed)) }
             .and_then(|()| self.judge_done(step, &stayed, place, GuardKey::DoneAfter))
             .and_then(|()| self.verify(step, &[done, &stayed].concat(), place));
-        let counts_hosts = self.frames.last().is_some_and(|frame| !frame.batch.is_empty());
+        let counts_hosts =
+            self.frames.last().is_some_and(|frame| !frame.batch.is_empty()) || step.keys.on_failure.is_none();
         match checked {
             Err(Halt::Failed(hosts))
                 if counts_hosts && self.tolerates(step, &hosts, place, &mut Tally::default())? =>
@@ -185,7 +184,6 @@ impl<'a> Walk<'a> {
             due_since,
             ..place.clone()
         };
-        let is_cut_short = self.is_cut_short;
         for step in group.always() {
             self.reach(if ended.is_ok() { "always" } else { "always, after a stop" });
             self.reach_rule(Rule::AlwaysRuns);
@@ -202,7 +200,6 @@ impl<'a> Walk<'a> {
                 (ended, _) => ended,
             };
         }
-        self.is_cut_short = is_cut_short;
         ended
     }
 
@@ -244,7 +241,6 @@ impl<'a> Walk<'a> {
         let has_no_cause =
             !presumed.is_empty() || !halts.is_empty() && halts.iter().all(|it| matches!(it, Halt::Sibling));
         self.presumed_gone = &presumed_outside | &presumed;
-        self.is_cut_short = !halts.is_empty();
         if has_no_cause && !place.in_branch && !halts.iter().any(|it| matches!(it, Halt::Cut)) {
             return Err(Rule::AsWritten.broken("a branch stops, though no other has failed", branches[0].id).into());
         }

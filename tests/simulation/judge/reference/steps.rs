@@ -8,7 +8,7 @@ use crate::story::book::{Body, Host, Id, Loop, OnFailure, Selector, Step};
 
 impl<'a> Walk<'a> {
     pub fn steps(&mut self, steps: &'a [Step], place: &Place<'a>) -> Flow {
-        for (position, step) in steps.iter().enumerate() {
+        for step in steps {
             if self.has_batch_failed(place) {
                 break;
             }
@@ -16,7 +16,6 @@ impl<'a> Walk<'a> {
                 self.after_failure(step, place, halt)?;
                 self.hidden_end.take().map_or(Ok(()), |ending| Err(Halt::End(ending)))
             });
-            self.is_cut_short |= ended.is_err() && position + 1 < steps.len();
             ended?;
         }
         Ok(())
@@ -27,8 +26,11 @@ impl<'a> Walk<'a> {
             self.require_explained_until(self.now)?;
         }
         self.may_be_stopped_by_sibling(place)?;
-        self.is_cut_short = false;
         self.outputs.retain(|(id, _), _| !step.contains(*id));
+        if self.process.typed.skip.iter().any(|path| Id::parse(path) == Some(step.id)) {
+            self.may_be_cut(place)?;
+            self.memory.skipped.insert(step.id);
+        }
         if self.memory.skipped.contains(&step.id) {
             self.reach("--skip");
             return Ok(());
@@ -97,7 +99,6 @@ impl<'a> Walk<'a> {
 
     fn items(&mut self, step: &'a Step, hosts: &[Host], place: &Place<'a>, items: Vec<String>) -> Flow {
         self.reach("for_each");
-        let count = items.len();
         for (position, item) in items.into_iter().enumerate() {
             if position > 0 {
                 self.may_be_stopped_by_sibling(place)?;
@@ -109,7 +110,6 @@ impl<'a> Walk<'a> {
             let grounds = self.grounds.len();
             let ended = self.batches(step, &hosts, &Place { item: Some(item), ..place.clone() }, &mut Tally::of(step));
             self.grounds.truncate(grounds);
-            self.is_cut_short |= ended.is_err() && position + 1 < count;
             ended?;
         }
         Ok(())
@@ -131,7 +131,6 @@ impl<'a> Walk<'a> {
             let grounds = self.grounds.len();
             let ended = self.batches(step, &hosts, &place, &mut tally);
             self.grounds.truncate(grounds);
-            self.is_cut_short |= ended.is_err();
             ended?;
             let has_left = |host: Host| {
                 self.memory
@@ -270,8 +269,7 @@ impl<'a> Walk<'a> {
                 // the other hosts must not pass a group that they have not finished
                 let mut all = self.resolve(step.keys.hosts.or(place.hosts));
                 all.retain(|host| self.takes_part(*host, place) && !hosts.contains(host));
-                let strands_others = self.is_cut_short && !all.is_empty();
-                let is_tolerated = !strands_others && self.tolerates(step, hosts, place, &mut Tally::default())?;
+                let is_tolerated = all.is_empty() && self.tolerates(step, hosts, place, &mut Tally::default())?;
                 if is_tolerated { Ok(()) } else { Err(halt) }
             }
             _ => Err(halt),

@@ -73,8 +73,6 @@ pub struct Walk<'a> {
     pub departed: BTreeSet<Host>,
     /// Whether it has gone on after a failure, by `on_failure: continue`.
     pub has_failed: bool,
-    /// Whether the failure in hand has kept other hosts from their work.
-    pub is_cut_short: bool,
     /// An `end` whose group has failed all the same.
     pub hidden_end: Option<Ending>,
     /// The hosts that a branch has left out, since they were guessed to fail in another.
@@ -107,7 +105,6 @@ impl<'a> Walk<'a> {
             released: Vec::new(),
             departed: BTreeSet::new(),
             has_failed: false,
-            is_cut_short: false,
             hidden_end: None,
             presumed_gone: BTreeSet::new(),
         }
@@ -145,7 +142,6 @@ impl<'a> Walk<'a> {
             (false, false) => Redo::Undone,
             (false, true) => Redo::Nothing,
         };
-        self.memory.skipped.extend(typed.skip.iter().filter_map(|path| Id::parse(path)));
         if typed.verb == person::Verb::Resume {
             self.reach_rule(Rule::InterruptionChangesNothing);
         }
