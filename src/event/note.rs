@@ -52,6 +52,8 @@ pub enum NoteCode {
     Unchecked { steps: Vec<UncheckedStep>, changing: usize },
     /// A server has a version, such as `Consul 1.22`, with which no built-in runbook has run.
     Untested { version: String },
+    /// The readings have changed before the first change, so the run begins again. Its steps and answers so far do not count.
+    StartedOver,
     /// An `end` step has taken effect. The text is its message.
     Ended { handed_over: bool },
     /// After the last step, the symptom of the step `of` is present or unknown.

@@ -100,6 +100,8 @@ pub struct RunState {
     /// The hosts whose backups were seen since the last undo.
     backed_up: IndexSet<String>,
     untested: IndexMap<String, Redacted>,
+    /// The number of [`NoteCode::StartedOver`].
+    starts_over: usize,
     /// The `end` step that has ended the run.
     pub(super) early_end: Option<EarlyEnd>,
     /// The symptom that was not seen to be gone after the last step.
@@ -153,6 +155,7 @@ impl RunState {
             given_up: IndexSet::new(),
             backed_up: IndexSet::new(),
             untested: IndexMap::new(),
+            starts_over: 0,
             early_end: None,
             lingering: None,
             recovery: None,
@@ -173,6 +176,11 @@ impl RunState {
     /// Whether a person has agreed to lose the writes that only this host has.
     pub fn accepts_loss(&self, host: &str) -> bool {
         self.given_up.contains(host)
+    }
+
+    /// How often the run has begun again from new readings.
+    pub fn starts_over(&self) -> usize {
+        self.starts_over
     }
 
     pub fn has_backup(&self, host: &str) -> bool {
@@ -310,12 +318,9 @@ impl RunState {
             }
             EventKind::GuardJudged { step, silent, guard, host, verdict, seen, values, .. } => {
                 self.known(step)?;
-                let judges = self
-                    .step(step, UnitPhase::Apply)
-                    .is_some_and(|step| ["require", "symptom"].contains(&&*step.action));
                 if let Some(opening) = self.open_now(step) {
                     opening.silent.extend(silent.iter().cloned());
-                    if judges && *verdict == GuardVerdict::Holds {
+                    if *verdict == GuardVerdict::Holds {
                         opening.seen.insert((guard.clone(), host.clone()), values.as_ref().unwrap_or(seen).clone());
                     }
                 }
@@ -403,6 +408,7 @@ impl RunState {
                         self.lingering =
                             Some(LingeringSymptom { step: of.clone(), symptom: *symptom, text: text.clone() });
                     }
+                    Some(NoteCode::StartedOver) => self.start_over(),
                     Some(NoteCode::WhollyUndone) => self.wholly_undone = true,
                     Some(NoteCode::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
                     Some(NoteCode::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
@@ -491,6 +497,19 @@ impl RunState {
         if let Some(recovery) = &mut self.recovery {
             recovery.is_proved = false;
         }
+    }
+
+    /// Forgets all that the steps have found and people have agreed to. A hook has acted, so it stays.
+    fn start_over(&mut self) {
+        self.starts_over += 1;
+        self.steps.retain(|(path, _), _| is_hook(path));
+        self.targets.clear();
+        self.questions.clear();
+        self.votes.clear();
+        self.left.clear();
+        self.matched.clear();
+        self.noted.clear();
+        self.given_up.clear();
     }
 
     fn resume(&mut self, at: Timestamp, resumed: &RunTakeover) {

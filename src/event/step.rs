@@ -78,7 +78,7 @@ pub struct StepOpening {
     pub silent: Vec<String>,
     /// The log lines that matched in it.
     pub matched: Vec<MatchedLine>,
-    /// The observations for which the guards of a `require` or `symptom` have held, by guard and host.
+    /// The observations for which its guards have held, by guard and host.
     pub seen: IndexMap<(Redacted, Option<String>), Redacted>,
 }
 
@@ -113,6 +113,7 @@ impl StepState {
         if let Some(before) = before {
             self.current = before;
             self.openings[before].outcome = None;
+            self.openings[before].seen.clear();
             self.openings[before].units_before = new.units_before;
         } else {
             self.current = self.openings.len();

@@ -7,14 +7,22 @@ use super::step::UnitState;
 use super::unit::{Unit, UnitPhase};
 use refloat_base::ids::UnitKey;
 
+impl UnitState {
+    /// Whether this unit of an undo takes back the work of a pass. An undo is opened with its item as its pass. That of a host
+    /// with a turn in each batch has the pass of one turn before the item, and takes back only that.
+    pub fn undoes_pass(&self, pass: &[u32]) -> bool {
+        let own = &self.pass[..self.pass.len().saturating_sub(self.start.unit.item.iter().len())];
+        own.is_empty() || own == pass
+    }
+}
+
 impl RunState {
     /// Whether a unit is undone: its undo began after it, and all entries ended well.
     pub fn is_undone(&self, unit: &Unit) -> bool {
-        let ended =
-            self.undos(unit).last().is_some_and(|undo| undo.end.as_ref().is_some_and(|end| end.outcome.is_good()));
+        let Some(undo) = self.undos(unit).last() else { return false };
+        let ended = undo.end.as_ref().is_some_and(|end| end.outcome.is_good());
         // an undo can have several entries: it has ended when its step was closed
-        let pass: Vec<u32> = unit.item.into_iter().collect();
-        let openings = self.step(&unit.step, UnitPhase::Undo).into_iter().flat_map(|step| step.openings_in(&pass));
+        let openings = self.step(&unit.step, UnitPhase::Undo).into_iter().flat_map(|step| step.openings_in(&undo.pass));
         let mut open = openings.filter(|opening| opening.outcome.is_none());
         unit.phase == UnitPhase::Apply
             && ended
@@ -46,7 +54,8 @@ impl RunState {
         let undos = self.undos.get(&unit.done());
         let place = undos.and_then(|_| self.units.get_index_of(&unit.key()));
         let after = undos.into_iter().flatten().copied().filter(move |&undo| place.is_some_and(|place| undo > place));
-        after.filter_map(|undo| Some(self.units.get_index(undo)?.1))
+        let pass = place.and_then(|place| self.units.get_index(place)).map_or(&[][..], |(_, unit)| &unit.pass);
+        after.filter_map(|undo| Some(self.units.get_index(undo)?.1)).filter(move |undo| undo.undoes_pass(pass))
     }
 
     /// The last unit of the undo of a unit.

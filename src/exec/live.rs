@@ -47,6 +47,8 @@ impl StepDriver for LiveDriver {
             if !matches!(step.body, StepBody::Controller(_)) || !run.log.with_state(has_values) {
                 run.progress.gaps.runs(&step.path);
             }
+            run.require_same_secrets(at, step)?;
+            run.ask_before_skipping_owed_work(at, step).await?;
             run.note_pause(at, step).await?;
             run.mark_logs(at, step).await
         })
@@ -119,7 +121,7 @@ impl StepDriver for LiveDriver {
     fn still<'a>(&'a self, run: &'a Run, at: &'a WalkPosition, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move {
             // the group's own changes may have broken its guards; the recheck before its next change tells
-            if run.memory.is_some() && !at.late && run.is_careful(step) && run.has_begun(at, step) {
+            if run.memory.is_some() && !at.late && run.has_begun(at, step) {
                 return Ok(());
             }
             run.guards().recheck_still(at, step).await

@@ -6,7 +6,7 @@ use crate::stored_run::StoredRun;
 use refloat_base::hooks;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
-use refloat_event::{Duty, RunHeader, RunTakeover, UnitPhase};
+use refloat_event::{Duty, RunHeader, RunState, RunTakeover, UnitPhase};
 use refloat_journal::{Journal, JournalError};
 
 /// The other runs of a journal.
@@ -14,6 +14,15 @@ pub struct OtherRuns {
     pub(crate) journal: Journal,
     /// This process, as the other runs record it.
     pub(crate) process: RunTakeover,
+}
+
+/// An earlier run of the same runbook that has stopped halfway.
+pub struct StoppedRun {
+    pub(crate) state: RunState,
+    /// How it has stopped, such as `failed`.
+    pub(crate) words: String,
+    /// The command that finishes it.
+    pub(crate) resume: String,
 }
 
 /// The open pause of another run.

@@ -24,6 +24,8 @@ pub(crate) struct RunStop {
     pub(crate) exits: Vec<Option<i32>>,
     /// The attempts used when an earlier process saw the failure; 0 for a new failure.
     pub(crate) tried: u32,
+    /// Whether the run has changed nothing, and begins again from new readings.
+    pub(crate) starts_over: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,6 +84,7 @@ impl RunStop {
             hosts: Vec::new(),
             exits: Vec::new(),
             tried: 0,
+            starts_over: false,
         }
     }
 

@@ -260,6 +260,9 @@ impl UndoRequest<'_> {
         }
         let readers: Vec<&Step> = backs.iter().map(|back| back.step).filter(|step| step.can_be_undone()).collect();
         self.run.ask_for_secrets(at, &readers).await.map_err(|(_, halt)| halt)?;
+        if let Some(stop) = self.run.find_other_secret(at, &self.run.plan.runbook.all_steps()) {
+            return Err(stop.next(format!("to give the first answer again: refloat undo {}", self.log.run())).into());
+        }
         let mut left = self.undoer.obstacles(at, &backs).await;
         let meant = backs.iter().filter(|back| !matches!(back.step.undo, UndoStrategy::None));
         let placements: Vec<&Placement> = meant.flat_map(|back| back.placements.keys()).collect();

@@ -497,6 +497,19 @@ impl RunScope {
         }
     }
 
+    /// The outputs that a step has here, each with its host and name.
+    pub fn outputs_by_host(&self, step: &str) -> HashMap<(String, String), Value> {
+        let known = self.lock();
+        let all = self.results(&known, step, None).into_iter().flat_map(|results| &results.outputs);
+        all.flat_map(|(host, values)| values.iter().map(|(name, value)| ((host.clone(), name.clone()), value.clone())))
+            .collect()
+    }
+
+    /// Forgets all picks and results, in each scope of the run.
+    pub fn clear(&self) {
+        *self.lock() = Known::default();
+    }
+
     /// All outputs of a step without hosts.
     pub fn outputs(&self, step: &str) -> Value {
         self.read_output(step, None, None)

@@ -80,9 +80,12 @@ impl TerminalOperator {
         }
     }
 
-    /// The place of the `--confirm` that is meant for a question. A recheck takes only its own word, never an earlier answer.
+    /// The place of the `--confirm` that is meant for a question. A question that is asked again takes only its own word, never
+    /// an earlier answer.
     fn place_of_given(&self, question: &OperatorQuestion) -> Option<usize> {
-        let is_meant = |text: &String| question.kind != QuestionKind::Recheck || question.expects.accepts(text).is_ok();
+        let is_earlier =
+            |text: &String| question.kind == QuestionKind::Recheck || question.expects.was_answered_by(text);
+        let is_meant = |text: &String| !is_earlier(text) || question.expects.accepts(text).is_ok();
         lock(&self.given).iter().position(is_meant)
     }
 

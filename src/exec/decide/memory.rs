@@ -54,16 +54,17 @@ impl ResumeMemory {
     /// Whether an opening ended well and no part of it must run again.
     fn ended_well(&self, step: &Step, pass: &[u32], hosts: &[String]) -> bool {
         let outcome = self.opening(&step.path, pass, hosts).and_then(|opening| opening.outcome.as_ref());
-        // `on_failure: continue` lets a group end well, but the failure still counts at the end of the run
-        let went_on = |inner: &Step| {
-            matches!(on_failure(inner), Some(OnFailure::Continue | OnFailure::Ask))
-                && self.has_failed(&inner.path, pass)
-        };
         outcome.is_some_and(StepOutcome::is_good)
             && !self.is_wanted_again(&step.path)
             && super::begun::open_units(&self.state, &step.path, pass).next().is_none()
             && !(self.again.retry_failed && self.has_failed_inside(&step.path, pass))
-            && !step.and_inside().into_iter().skip(1).any(went_on)
+            && !self.went_on_inside(step, pass)
+    }
+
+    /// `on_failure: continue` lets a group end well, but the failure inside it still counts at the end of the run.
+    fn went_on_inside(&self, step: &Step, pass: &[u32]) -> bool {
+        let may_continue = |inner: &&Step| matches!(on_failure(inner), Some(OnFailure::Continue | OnFailure::Ask));
+        step.and_inside().into_iter().skip(1).filter(may_continue).any(|inner| self.has_failed(&inner.path, pass))
     }
 
     /// Whether a step has ended badly in this pass, or in a loop within it.
@@ -205,6 +206,7 @@ impl ResumeMemory {
             self.state.open_units().map(|unit| &unit.start.unit).filter(|unit| unit.phase == UnitPhase::Apply);
         open.any(|unit| is_within(&unit.step, &step.path) && unit.item == at.scope.index())
             || self.again.goes_on() && self.has_failed_inside(&step.path, &at.pass)
+            || self.went_on_inside(step, &at.pass)
     }
 
     /// Whether a host is retried that failed inside a step, and so left a group around it.

@@ -3,6 +3,7 @@
 //! A resumed run walks its steps from the first again. [`memory`] says which of them are finished, and [`attempt`] decides for each
 //! host of the others.
 
+pub(crate) mod always;
 pub(crate) mod attempt;
 pub(crate) mod begun;
 pub(crate) mod changes;

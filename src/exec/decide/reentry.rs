@@ -4,7 +4,7 @@
 
 use indexmap::IndexSet;
 
-use crate::position::{RedoWork, WalkPosition, is_within};
+use crate::position::{RedoWork, WalkPosition, is_in_always, is_within};
 use crate::stop::{RunStop, StopKind, on_failure};
 use refloat_action::RerunEffect;
 use refloat_base::reason::ReasonCode;
@@ -75,7 +75,7 @@ impl ResumeMemory {
         redo: &mut RedoWork,
     ) -> Result<(), RunStop> {
         let Self { state, again } = self;
-        let is_always = |step: &Step| group.flow.always.iter().any(|last| is_within(&step.path, &last.path));
+        let is_always = |step: &Step| is_in_always(group, step);
         let Some(release) = work.iter().rposition(|(step, unit)| is_always(step) && unit.may_have_had_an_effect())
         else {
             return Ok(());

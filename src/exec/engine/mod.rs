@@ -18,7 +18,7 @@ use crate::closing::DutyResult;
 use crate::decide::memory::ResumeOptions;
 use crate::execute::{execute, execute_with};
 use crate::head_start;
-use crate::other_runs::OtherRuns;
+use crate::other_runs::{OtherRuns, StoppedRun};
 use crate::run::RunSetup;
 use crate::runbook_lock::{self, RunbookLock};
 use crate::stored_run::StoredRun;
@@ -32,7 +32,7 @@ use refloat_controller::{self as controller, login, project};
 use refloat_event::{
     BlobRef, Commit, Duty, PlannedStep, RunEnd, RunHeader, RunMode, RunOrigin, RunState, RunTakeover, Verdict, WORDING,
 };
-use refloat_journal::{Journal, JournalError, JournalLocation, ListFilter, RunStatus};
+use refloat_journal::{Journal, JournalError, JournalLocation, ListFilter, ListedRun, RunStatus, RunSummary};
 use refloat_plan::{self as plan, Plan, RunFacts, RunScope};
 use refloat_transport::Link;
 
@@ -93,36 +93,56 @@ impl Engine {
 
     pub async fn start(&self, plan: Arc<Plan>, new: NewRun<'_>) -> Result<RunSession<RunEnd>, EngineError> {
         let takeover = new.takeover.clone();
-        let unfinished = if new.drill { None } else { self.unfinished(&plan, new.origin.as_ref()).await };
+        let unfinished = if new.drill { Vec::new() } else { self.unfinished(&plan, new.origin.as_ref(), None).await };
         let claimed = self.begin(plan, new, None).await?;
-        if let Some(note) = unfinished {
-            claimed.log.note(None, note).await?;
+        if let Some(last) = unfinished.first() {
+            let state = &last.words;
+            let text = format!(
+                "the last run of this runbook stopped halfway ({state}), and this one does not finish it; to do that instead: {}",
+                last.resume
+            );
+            claimed.log.note(None, text).await?;
         }
-        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(RunSetup { takeover, ..setup }))))
+        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(RunSetup { takeover, unfinished, ..setup }))))
     }
 
-    /// Warns if the last run that changed these hosts stopped halfway: a new run skips what follows only from a change.
-    async fn unfinished(&self, plan: &Plan, origin: Option<&RunOrigin>) -> Option<String> {
-        let inventory: Vec<String> = origin?.inventory.iter().map(ToString::to_string).collect();
+    /// The last runs of a runbook on these hosts that have stopped halfway, newest first, and all older than the run `before`.
+    async fn unfinished(&self, plan: &Plan, origin: Option<&RunOrigin>, before: Option<&RunId>) -> Vec<StoppedRun> {
+        let Some(origin) = origin else { return Vec::new() };
+        let inventory: Vec<String> = origin.inventory.iter().map(ToString::to_string).collect();
         let filter =
             ListFilter { runbook: Some(plan.runbook.name.value.clone()), limit: Some(50), ..ListFilter::real_runs() };
-        let mut runs = self.journal.list(&filter).await.ok()?;
-        runs.retain(|run| run.inventory == inventory && (!run.untouched || run.has_succeeded()));
-        let last = runs.first().filter(|last| {
-            last.has_stopped()
-                && !last.untouched
-                && !last.verdict.is_some_and(Verdict::has_done_every_step)
-                && !matches!(last.code, Some(ReasonCode::Undone | ReasonCode::ServiceStarted | ReasonCode::HandedOver))
-        })?;
-        self.journal.settlements(&runs, |_| ()).await.ok()?.is_open(last).then_some(())?;
-        let state = self.journal.summary(&last.run).await.ok()?.state;
-        // a failure that its run has undone leaves nothing to finish
-        (state.standing().next().is_some() || state.open_units().next().is_some()).then_some(())?;
-        let retry = if last.is_cut_off() { "" } else { " --retry-failed" };
-        Some(format!(
-            "the last run of this runbook stopped halfway ({}), and this one does not finish it; to do that instead: refloat resume {}{retry}",
-            last.state, last.run
-        ))
+        let mut runs = self.journal.list(&filter).await.unwrap_or_default();
+        runs.retain(|run| {
+            run.inventory == inventory
+                && (!run.untouched || run.has_succeeded())
+                && before.is_none_or(|own| run.run < *own)
+        });
+        let is_halfway = |run: &&ListedRun| {
+            run.has_stopped()
+                && !run.untouched
+                && !run.verdict.is_some_and(Verdict::has_done_every_step)
+                && !matches!(run.code, Some(ReasonCode::Undone | ReasonCode::ServiceStarted | ReasonCode::HandedOver))
+        };
+        let halfway: Vec<&ListedRun> = runs.iter().take_while(is_halfway).collect();
+        if halfway.is_empty() {
+            return Vec::new();
+        }
+        let Ok(settlements) = self.journal.settlements(&runs, |_| ()).await else { return Vec::new() };
+        let mut all = Vec::new();
+        for run in halfway.into_iter().filter(|run| settlements.is_open(run)) {
+            let Ok(RunSummary { state, .. }) = self.journal.summary(&run.run).await else { continue };
+            // a failure that its run has undone leaves nothing to finish
+            if state.standing().next().is_some() || state.open_units().next().is_some() {
+                let retry = if run.is_cut_off() { "" } else { " --retry-failed" };
+                all.push(StoppedRun {
+                    state,
+                    words: run.state.clone(),
+                    resume: format!("refloat resume {}{retry}", run.run),
+                });
+            }
+        }
+        all
     }
 
     /// Starts a dry run. It takes no locks, but reports those that would refuse a run.
@@ -156,12 +176,16 @@ impl Engine {
         resumption: Resumption<'_>,
     ) -> Result<RunSession<RunEnd>, EngineError> {
         let Resumption { request: ResumeRequest { retry_failed, reason, takeover, .. }, options, marks } = resumption;
+        let header = run.state.header();
+        let origin = if header.drill { None } else { header.origin.as_ref() };
+        let unfinished = self.unfinished(&plan, origin, Some(&run.id)).await;
         let claimed = self.reopen(plan, run.state, RunTakeover::RESUME, reason, retry_failed).await?;
         if !marks.is_empty() {
             claimed.log.record(marks).await?;
         }
         let again = Some(options);
-        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(RunSetup { again, takeover, ..setup }))))
+        Ok(claimed
+            .session(RunTakeover::RESUME, |setup| Box::pin(execute(RunSetup { again, takeover, unfinished, ..setup }))))
     }
 
     /// Undoes the changes of a run.

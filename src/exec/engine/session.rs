@@ -118,6 +118,7 @@ impl<T> RunSession<T> {
             takeover,
             asking,
             neighbours,
+            unfinished: Vec::new(),
         };
         let ended = (self.work)(setup).instrument(span).await;
         done.cancel();

@@ -1,6 +1,7 @@
 //! Executes one run, from connecting to its last event.
 
 mod finish_undo;
+mod overtaken;
 
 use crate::cancel::CancelLevel;
 use crate::live::LiveDriver;
@@ -8,8 +9,8 @@ use crate::locks::hosts;
 use crate::position::WalkPosition;
 use crate::run::driver::StepDriver;
 use crate::run::{Run, RunSetup};
-use crate::stop::{Halt, JournalBreakdown, RunStop, StopKind};
-use refloat_event::{EventKind, RunEnd, Verdict};
+use crate::stop::{Halt, HaltedStep, JournalBreakdown, RunStop, StopKind};
+use refloat_event::{EventKind, NoteCode, RunEnd, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_plan as plan;
@@ -92,17 +93,17 @@ impl Run {
             }
             Err(Halt::Journal(error)) => return Err(error),
         }
-        let ready = match self.finish_undo(at).await {
-            Ok(()) => self.driver.start(self, at).await,
-            Err(halt) => Err(halt),
+        let ready = async {
+            self.ask_if_overtaken(at).await?;
+            self.finish_undo(at).await?;
+            self.driver.start(self, at).await
         };
-        match ready {
+        match ready.await {
             Ok(()) => {}
             Err(Halt::Stop(stop)) => return Ok(self.stopped(at, "", &stop).await),
             Err(Halt::Journal(error)) => return Err(error),
         }
-        let book = &self.plan.runbook;
-        let ended = self.steps(&self.retrying(at, Some(book.on_failure), &book.steps), &book.steps).await;
+        let ended = self.walk(at).await?;
         let went_on = std::mem::take(&mut *self.progress.went_on.lock());
         // a hand-over answers a failure, but no unknown outcome
         let is_known = || {
@@ -130,6 +131,25 @@ impl Run {
                 Ok(self.stopped(at, &path, &self.with_hand_over(at, stop)).await)
             }
             Err((_, Halt::Journal(error))) => Err(error),
+        }
+    }
+
+    /// Walks all steps, and again from the first if their readings have changed before any host has.
+    async fn walk(&mut self, at: &WalkPosition) -> Result<Result<(), HaltedStep>, JournalError> {
+        loop {
+            let book = &self.plan.runbook;
+            let ended = self.steps(&self.retrying(at, Some(book.on_failure), &book.steps), &book.steps).await;
+            // the `always` of another branch may have acted meanwhile
+            if !matches!(&ended, Err((_, Halt::Stop(stop))) if stop.starts_over) || self.has_changed_hosts() {
+                return Ok(ended);
+            }
+            let text = self.redactor().redact("nothing is changed yet, so the run starts over from new readings");
+            self.record([NoteCode::StartedOver.in_step(None, text)]).await?;
+            at.scope.clear();
+            self.progress.start_over();
+            if let Some(memory) = &mut self.memory {
+                memory.state = self.log.state();
+            }
         }
     }
 

@@ -28,7 +28,7 @@ use refloat_action::guard::GuardJudgement;
 use refloat_action::{ControllerOutcome, PlaceholderPolicy};
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::names;
-use refloat_event::{EventKind, GateAnswer, NoteCode, QuestionKind};
+use refloat_event::{EventKind, GateAnswer, NoteCode, QuestionKind, RunState};
 use refloat_journal::RunLog;
 use refloat_plan::HostValues;
 use refloat_runbook::{ANSWER, Approvers, Gate, GateInput, RiskLevel, Step, as_typed};
@@ -401,6 +401,14 @@ impl Gates<'_> {
         }
     }
 
+    /// Asks for this word. After a start from new readings, a `--confirm` was meant for the old question, so the word differs.
+    pub(crate) fn consent(&self, word: String, values: &serde_json::Value) -> ExpectedAnswer {
+        match self.log.with_state(RunState::starts_over) {
+            0 => ExpectedAnswer::Consent(word),
+            count => ExpectedAnswer::new_word(&word, serde_json::json!([values, count]), self.log.redactor()),
+        }
+    }
+
     /// Renders the question of a gate.
     pub(super) fn question(
         &self,
@@ -455,8 +463,8 @@ impl Gates<'_> {
             (fit::fitted(message, is_host), markdown::stored(&pieces, self.log.redactor()))
         };
         let expects = match &gate.wants {
-            GateInput::Consent(Some(text)) => ExpectedAnswer::Consent(known(render(text)?)?),
-            GateInput::Consent(None) => ExpectedAnswer::Consent("yes".to_owned()),
+            GateInput::Consent(Some(text)) => self.consent(known(render(text)?)?, &values),
+            GateInput::Consent(None) => self.consent("yes".to_owned(), &values),
             GateInput::Answer { limits, default, found } => {
                 let (limits, default) = match found.resolve(limits, default.as_ref(), &view) {
                     Err(error) if holes != PlaceholderPolicy::No && error.waits_for().is_some() => {

@@ -89,6 +89,24 @@ pub enum ExpectedAnswer {
 }
 
 impl ExpectedAnswer {
+    /// A word that no earlier answer fits: the usual one, and the start of a digest of what is asked now.
+    pub(crate) fn new_word(word: &str, values: serde_json::Value, redactor: &Redactor) -> Self {
+        // a secret could be guessed from its digest
+        let digest = Digest::of(redactor.redact_data(values).as_value().to_string()).short();
+        Self::Consent(format!("{word}-{}", &digest[..Self::DIGITS]))
+    }
+
+    const DIGITS: usize = 4;
+
+    /// Whether this is a new word for a question that `text` has answered before.
+    pub fn was_answered_by(&self, text: &str) -> bool {
+        let Self::Consent(word) = self else { return false };
+        word.rsplit_once('-').is_some_and(|(usual, digest)| {
+            digest.len() == Self::DIGITS
+                && (usual == text || text.rsplit_once('-').is_some_and(|(own, _)| own == usual))
+        })
+    }
+
     /// Confirms a manual task.
     pub const DONE: &str = "done";
     /// Runs the step.

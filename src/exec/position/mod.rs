@@ -313,6 +313,11 @@ pub(crate) fn is_within(step: &str, around: &str) -> bool {
     step.strip_prefix(around).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
+/// Whether a step is among the `always` steps of a group, or inside one.
+pub(crate) fn is_in_always(group: &Step, step: &Step) -> bool {
+    group.flow.always.iter().any(|last| is_within(&step.path, &last.path))
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

@@ -32,6 +32,9 @@ impl WaitReason {
     }
 }
 
+/// Repeated readings by the path of their step, each in a scope of its own.
+pub(crate) type Readings = HashMap<String, RunScope>;
+
 #[derive(Debug)]
 struct Gap {
     lasted: Duration,
@@ -51,7 +54,7 @@ struct Known {
     /// When each step was last judged again.
     rechecked: HashMap<String, usize>,
     /// The repeated readings since the last gap, each in a scope of its own.
-    readings: HashMap<String, RunScope>,
+    readings: Readings,
     /// The gate before which each guard was judged last.
     judged_before: HashMap<String, String>,
     /// The findings that a person has accepted, or that are older than the question which made the gap.
@@ -118,8 +121,8 @@ impl WaitGaps {
         total(self.0.lock().gaps.iter().filter(|gap| gap.units > index))
     }
 
-    pub(crate) fn reading(&self, step: &str) -> Option<RunScope> {
-        self.0.lock().readings.get(step).map(RunScope::same)
+    pub(crate) fn readings(&self) -> Readings {
+        self.0.lock().readings.iter().map(|(step, scope)| (step.clone(), scope.same())).collect()
     }
 
     pub(crate) fn keep_reading(&self, step: &str, scope: RunScope) {

@@ -39,6 +39,14 @@ pub(crate) struct WalkProgress {
     pub(crate) looked_at: Mutex<Option<HashSet<String>>>,
 }
 
+impl WalkProgress {
+    /// Forgets what the steps have left. The pauses of hooks stay.
+    pub(crate) fn start_over(&mut self) {
+        let looked_at = Mutex::new(Some(HashSet::new()));
+        *self = Self { paused: std::mem::take(&mut self.paused), looked_at, ..Self::default() };
+    }
+}
+
 pub(crate) type SharedHostSet = Mutex<IndexSet<String>>;
 
 /// The services that this process has started and not stopped, by host and name, each with the time of its start.

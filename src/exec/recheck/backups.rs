@@ -19,8 +19,8 @@ use refloat_runbook::{Step, StepBody};
 use refloat_template::AnyText;
 
 use super::Recheck;
-use super::copy_names::{makes_folder, makes_source, uses_copy};
-use super::grounds::{Ground, opening};
+use super::copy_names::{makes_folder, makes_source, moves_source, uses_copy};
+use super::grounds::{Ground, GroundKind, opening};
 use super::verdict::{Doubt, Finding};
 
 /// The last copy that a backup has made on a host, before a gap.
@@ -88,7 +88,7 @@ impl<'a> Recheck<'a> {
     }
 
     /// Whether the run itself has taken the data of a host out of service: by a checked stop before the copy with this index,
-    /// by a later step that moves files or manages a service, or by its last irreversible step.
+    /// by a later stop that no start has followed, by moving the data away, or by its last irreversible step.
     fn is_at_rest(&self, state: &RunState, backup: &Step, host: &str, index: usize) -> bool {
         let (before, after) = self.all.split_at(self.position(&backup.path));
         let acted = |step: &&Step| {
@@ -100,8 +100,16 @@ impl<'a> Recheck<'a> {
             |step: &'a Step| if let StepBody::Action(action) = &step.body { action.as_service() } else { None };
         let mut stops = before.iter().filter(|step| service(step).is_some_and(ServiceAction::checks_stopped));
         let last = after[1..].iter().rfind(|step| step.is_irreversible()).filter(|step| !step.flow.has_items());
-        let mut later = after.iter().filter(|step| service(step).is_some() || step.body.key() == "move").chain(last);
-        stops.any(|stop| acted(stop).is_some_and(|stopped| stopped < index)) || later.any(|step| acted(step).is_some())
+        let is_stopped = || {
+            let newest =
+                after.iter().filter_map(|step| Some((acted(step)?, service(step)?))).max_by_key(|(place, _)| *place);
+            newest.is_some_and(|(_, service)| service.runs() == Some(false))
+        };
+        let mut moves = after.iter().filter(|step| step.body.key() == "move" && acted(step).is_some());
+        stops.any(|stop| acted(stop).is_some_and(|stopped| stopped < index))
+            || is_stopped()
+            || moves.any(|step| moves_source(step, backup))
+            || last.is_some_and(|step| acted(step).is_some())
     }
 
     /// Whether each name of a backup's copy changes with the ID of the run.
@@ -171,8 +179,7 @@ impl<'a> Recheck<'a> {
 
     /// The old copies of a ground that can be made again.
     fn due_copies(&self, ground: &Ground<'_>) -> Vec<OldCopy> {
-        let mut copies =
-            if ground.is_condition || !ground.step.changes_hosts() { Vec::new() } else { self.old_copies(ground) };
+        let mut copies = if matches!(ground.kind, GroundKind::Backup) { self.old_copies(ground) } else { Vec::new() };
         copies.retain(|copy| self.obstacle(ground, copy.host()).is_none());
         copies
     }
@@ -180,7 +187,8 @@ impl<'a> Recheck<'a> {
     /// Whether a guard checks a copy that is about to be made again. It is then judged on the new one.
     pub(super) fn awaits_copy(&self, ground: &Ground<'_>, all: &[Ground<'_>]) -> bool {
         let is_due = |backup: &Ground<'_>| uses_copy(ground.step, backup.step) && !self.due_copies(backup).is_empty();
-        !ground.step.passed_guards().is_empty() && all.iter().any(is_due)
+        all.iter()
+            .any(|backup| is_due(backup) || backup.step.path == ground.step.path && !self.due_copies(backup).is_empty())
     }
 
     /// The number of `+` in the name of the newest copy that a guard checks.

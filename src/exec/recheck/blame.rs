@@ -30,7 +30,7 @@ pub(super) enum Blame {
 /// A change of the run that stands, or may stand.
 pub(super) struct Change<'a> {
     pub(super) step: &'a Step,
-    item: Option<u32>,
+    pub(super) item: Option<u32>,
     /// `None` for work by hand.
     placement: Option<Placement>,
     makes: OnceLock<HostEffects>,
@@ -165,7 +165,7 @@ impl<'a> Recheck<'a> {
     }
 
     /// Whether a change does more than write files: it may stop a server, or take its data away.
-    fn disturbs(&self, change: &Change<'_>) -> bool {
+    pub(super) fn disturbs(&self, change: &Change<'_>) -> bool {
         let makes = self.makes(change);
         makes.reach == EffectReach::Anything || makes.removes.is_some()
     }
@@ -184,8 +184,13 @@ impl<'a> Recheck<'a> {
         changes: &[Change<'_>],
     ) -> Blame {
         let subject = Subject::of(probe, &HostValues::new(&at.scope, host, None));
-        let blame =
-            |change: &Change<'_>| subject.blame(self.makes(change), host.is_some_and(|name| change.is_on(name)));
+        let blame = |change: &Change<'_>| match subject
+            .blame(self.makes(change), host.is_some_and(|name| change.is_on(name)))
+        {
+            // work on a host ends the stage that was read there, as far as nothing can be lost by that
+            Blame::Unclear if !self.is_strict() && host.is_none_or(|name| change.is_on(name)) => Blame::Own,
+            blame => blame,
+        };
         changes.iter().map(blame).min().unwrap_or(Blame::Others)
     }
 

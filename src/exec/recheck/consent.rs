@@ -1,11 +1,15 @@
 //! Decides whether an earlier yes still covers the loss.
 //!
-//! It does not if `loses` has other hosts, or if the question would now say more than other figures.
+//! It does not if `loses` has other hosts, or if the question would now read differently. A figure that keeps moving
+//! makes it ask once more, and no further.
 
 use indexmap::IndexSet;
 
 use crate::gates::given_up;
 use crate::position::{WalkPosition, when};
+use crate::progress::gaps::Readings;
+use crate::stop::RunStop;
+use refloat_event::RunState;
 use refloat_inventory::HostName;
 use refloat_plan::HostValues;
 use refloat_runbook::{Gate, GateInput, Step};
@@ -47,14 +51,13 @@ impl Terms {
         Ok(Self { message: render(&gate.message)?, parts, word, loses: given_up(picked, gate, &hosts)? })
     }
 
-    /// Its lines and its word without their figures.
-    fn gist(&self, is_host: &dyn Fn(&str) -> bool) -> IndexSet<String> {
-        let lines = self.message.lines().map(|line| without_figures(line, is_host));
-        lines.chain([self.word.clone()]).filter(|line| !line.is_empty()).collect()
+    /// Its lines and its word.
+    fn lines(&self, read: &dyn Fn(&str) -> String) -> IndexSet<String> {
+        self.message.lines().map(read).chain([self.word.clone()]).filter(|line| !line.trim().is_empty()).collect()
     }
 }
 
-/// Drops counts, sizes, times and positions from a line, each with its unit. They change with every write.
+/// Drops counts, sizes, times and positions from a sentence of an inspection, each with its unit. They change with every write.
 fn without_figures(line: &str, is_host: &dyn Fn(&str) -> bool) -> String {
     let is_figure = |word: &str| word.starts_with(|c: char| c.is_ascii_digit()) && !is_host(word);
     let mut kept = Vec::new();
@@ -71,18 +74,39 @@ fn without_figures(line: &str, is_host: &dyn Fn(&str) -> bool) -> String {
 }
 
 impl<'a> Recheck<'a> {
-    pub(super) fn judge_consent(&self, ground: &Ground<'a>, gate: &'a Gate) -> Option<Finding<'a>> {
+    pub(super) async fn judge_consent(
+        &self,
+        ground: &Ground<'a>,
+        gate: &'a Gate,
+    ) -> Result<Option<Finding<'a>>, RunStop> {
+        let step = ground.step;
+        if step.flow.has_items() || self.run.gates().waived(&ground.at, gate, step).is_some() {
+            return Ok(None);
+        }
+        let news = self.news(ground);
+        let Some(mut loss) = self.greater_loss(ground, gate, &news) else { return Ok(None) };
+        if !ground.inspects() {
+            let steady = self.greater_loss(ground, gate, &self.steady(ground, &news).await?);
+            let moving = format!("{}: it keeps moving", step.path);
+            // a run that has started over has shown the figure twice
+            let is_known =
+                self.run.progress.gaps.is_settled(&moving) || self.run.log.with_state(RunState::starts_over) > 0;
+            let is_moving = steady.as_ref().is_none_or(|steady| steady.message != loss.message);
+            loss.keys = steady.map(|steady| steady.keys).unwrap_or_default();
+            loss.keys.extend((is_moving && !is_known).then_some(moving));
+        }
+        Ok((!loss.keys.is_empty()).then_some(Finding::Loss(loss)))
+    }
+
+    fn greater_loss(&self, ground: &Ground<'a>, gate: &'a Gate, news: &Readings) -> Option<Loss<'a>> {
         let step = ground.step;
         let run = self.run;
-        if step.flow.has_items() || run.gates().waived(&ground.at, gate, step).is_some() {
-            return None;
-        }
         let changes = self.changes_since_read(ground);
         let has_outrun = self.has_outrun_advice(ground, &changes);
-        let renewed = self.renewed(ground);
+        let renewed = self.renewed(ground, news);
         let before = Terms::of(&ground.at, &ground.at, gate, step, &ground.hosts).ok()?;
         let now = Terms::of(&renewed, &self.picked_again(ground, &renewed), gate, step, &ground.hosts);
-        let is_known = now.is_ok();
+        let is_known = now.is_ok() && !has_outrun;
         let now = match now {
             Ok(now) => now,
             Err(_) if has_outrun || before.message.is_empty() => return None,
@@ -100,19 +124,13 @@ impl<'a> Recheck<'a> {
             |host: &String| before.loses.contains(host) || run.log.with_state(|state| state.accepts_loss(host));
         let hosts: Vec<String> = now.loses.iter().filter(|host| !is_agreed(host) && !is_ours(host)).cloned().collect();
         let is_host = |word: &str| run.plan.inventory.host(word).is_some();
-        let agreed = before.gist(&is_host);
-        let news = now.gist(&is_host).into_iter().filter(|line| !has_outrun && !agreed.contains(line));
+        let read = |line: &str| if ground.inspects() { without_figures(line, &is_host) } else { line.to_owned() };
+        let agreed = before.lines(&read);
+        let news = now.lines(&read).into_iter().filter(|line| !has_outrun && !agreed.contains(line));
         let keys = news.chain(hosts.iter().cloned()).map(|news| format!("{}: {news}", step.path));
         let keys: Vec<String> = keys.filter(|key| !run.progress.gaps.is_settled(key)).collect();
-        if keys.is_empty() {
-            return None;
-        }
-        Some(match self.first_outdated_step(&renewed) {
-            Some(outdated) if is_known && !has_outrun => Finding::Outdated { gate: step, step: outdated },
-            _ => {
-                Finding::Loss(Loss { step, gate, keys, message: now.message, parts: now.parts, word: now.word, hosts })
-            }
-        })
+        let Terms { message, parts, word, .. } = now;
+        (!keys.is_empty()).then_some(Loss { step, gate, keys, message, parts, word, hosts, is_known })
     }
 
     /// A renewed place in which the picks that a ground reads are made again.

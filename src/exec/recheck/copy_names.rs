@@ -1,5 +1,6 @@
 //! Relates other steps to a backup by the paths that they name, as those are written. Pure.
 
+use crate::position::is_within;
 use refloat_action::guard::Guard;
 use refloat_action::probe::ProbeKind;
 use refloat_runbook::{Step, StepBody};
@@ -38,4 +39,15 @@ pub(super) fn makes_folder(step: &Step, backup: &Step) -> bool {
 pub(super) fn makes_source(step: &Step, backup: &Step) -> bool {
     let is_named = |path: &&str| path.starts_with('/') && texts(step).iter().any(|text| text.contains(path));
     backup.body.key() == "copy" && step.body.key() == "run" && texts(backup).iter().any(is_named)
+}
+
+/// Whether a `move` takes away a path that a backup has read, a part of it, or the folder around it.
+pub(super) fn moves_source(step: &Step, backup: &Step) -> bool {
+    let Some(from) = texts(step).first().copied() else { return false };
+    let mut words =
+        texts(backup).into_iter().flat_map(str::split_whitespace).map(|word| word.trim_matches(['"', '\'']));
+    words.any(|word| {
+        let word = word.trim_end_matches('/');
+        !word.is_empty() && (is_within(from, word) || is_within(word, from) || from.ends_with(&format!("/{word}")))
+    })
 }

@@ -1,21 +1,62 @@
 //! Selects the grounds of a change that have aged, from the runbook and the journal.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::decide::changes::changes;
-use crate::position::WalkPosition;
-use crate::progress::gaps::INTERRUPTED;
+use crate::position::{WalkPosition, is_in_always};
 use crate::stop::Halt;
-use refloat_action::guard::GuardTruth;
+use refloat_action::guard::{Guard, GuardTruth};
 use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
-use refloat_runbook::{JudgeKind, Runbook, Step, StepBody, UseStep, expressions_of, is_live, names_in};
+use refloat_plan as plan;
+use refloat_runbook::{Gate, GateInput, Runbook, Step, StepBody, UseStep, expressions_of, is_live, names_in};
 use refloat_template::{AnyText, Expr};
 
 use super::{Recheck, blame};
 
 /// The age from which an inspection is repeated. It takes long, and an answer that comes sooner leaves it about as new.
 const INSPECT_AFTER: Duration = Duration::from_secs(2);
+
+/// What a step gives a later change to rest on.
+#[derive(Clone, Copy)]
+pub(super) enum GroundKind<'a> {
+    /// The guards of a `require`, a `symptom`, a `wait` or a `manual` have held.
+    Guards,
+    /// Its `verify` or `done_when` has held.
+    Result,
+    Consent(&'a Gate),
+    /// The answer was among the values that an `ask` had read.
+    Offer(&'a Gate),
+    Backup,
+    /// An `end` has let the run go on.
+    End,
+    /// The step that is about to act, for the readings that it and the later steps use.
+    Coming,
+}
+
+impl<'a> GroundKind<'a> {
+    /// Those of an earlier step.
+    fn all_of(book: &Runbook, step: &'a Step) -> Vec<Self> {
+        let own = match &step.body {
+            _ if !step.passed_guards().is_empty() => Some(Self::Guards),
+            _ if step.ending().is_some() => Some(Self::End),
+            StepBody::Gate(gate) => match &gate.wants {
+                GateInput::Consent(_) => Some(Self::Consent(gate)),
+                GateInput::Answer { found, .. } if found.has_values() => Some(Self::Offer(gate)),
+                _ => None,
+            },
+            _ => book.is_backup(step).then_some(Self::Backup),
+        };
+        own.into_iter().chain(has_result(step).then_some(Self::Result)).collect()
+    }
+}
+
+/// Whether a change has guards that say what it leaves. Those of a loop or a rolling group are about one item or batch.
+fn has_result(step: &Step) -> bool {
+    let has_passes = step.flow.has_items() || step.flow.rolling.is_some() && !step.members().is_empty();
+    let changes = step.and_inside().into_iter().any(Step::changes_hosts);
+    changes && !has_passes && step.verify.iter().chain(&step.done_when).any(is_live)
+}
 
 /// An earlier step that has allowed a change.
 pub(super) struct Ground<'a> {
@@ -26,8 +67,7 @@ pub(super) struct Ground<'a> {
     pub(super) hosts: Vec<String>,
     /// The pass of the loops around it.
     pub(super) pass: Vec<u32>,
-    /// Whether only its `when` and `for_each` count: it is the change itself, a group around it, or an `end` before it.
-    pub(super) is_condition: bool,
+    pub(super) kind: GroundKind<'a>,
     /// The steps whose outputs it reads, in order.
     pub(super) sources: Vec<&'a Step>,
     /// Those of them that must be read again.
@@ -36,7 +76,24 @@ pub(super) struct Ground<'a> {
     pub(super) age: Duration,
 }
 
-impl Ground<'_> {
+impl<'a> Ground<'a> {
+    /// Its name among the gaps. A step can be several grounds, and each is judged by itself.
+    pub(super) fn key(&self) -> String {
+        match self.kind {
+            GroundKind::Result => format!("{} result", self.step.path),
+            _ => self.step.path.clone(),
+        }
+    }
+
+    pub(super) fn guards(&self) -> Vec<&'a Guard> {
+        let step = self.step;
+        match self.kind {
+            GroundKind::Guards => step.passed_guards().iter().collect(),
+            GroundKind::Result => step.verify.iter().chain(&step.done_when).filter(|guard| is_live(guard)).collect(),
+            _ => Vec::new(),
+        }
+    }
+
     pub(super) fn inspects(&self) -> bool {
         self.sources.iter().any(|source| source.inspection().is_some())
     }
@@ -61,25 +118,36 @@ fn has_passed(opening: &StepOpening) -> bool {
 }
 
 /// The texts of a ground whose values come from earlier steps. A guard with a probe compares with the recorded ones.
-fn texts_of(step: &Step, is_condition: bool) -> Vec<&dyn AnyText> {
+fn texts_of<'a>(step: &'a Step, kind: GroundKind<'a>) -> Vec<&'a dyn AnyText> {
     let mut texts: Vec<&dyn AnyText> = Vec::new();
     let mut expressions = Vec::new();
-    match &step.body {
-        _ if is_condition => expressions.extend(step.when.iter().chain(&step.flow.for_each)),
-        StepBody::Gate(gate) if step.is_confirmation() => {
+    match kind {
+        GroundKind::End => expressions.extend(&step.when),
+        GroundKind::Consent(gate) | GroundKind::Offer(gate) => {
             gate.texts(&mut |text| texts.push(text));
             expressions.extend(step.when.iter().chain(&gate.loses));
         }
-        StepBody::Pick(picks) => picks.iter().for_each(|pick| pick.texts(&mut |text| texts.push(text))),
-        _ => {
+        GroundKind::Guards => {
             for guard in step.passed_guards().iter().filter(|guard| !is_live(guard)) {
                 expressions.extend(&step.when);
                 expressions.extend(expressions_of(guard));
             }
         }
+        GroundKind::Coming => {
+            expressions.extend(step.when.iter().chain(&step.flow.for_each));
+            step.surroundings.texts(&mut |text| texts.push(text));
+            if let StepBody::Action(action) = &step.body {
+                action.texts(&mut |text| texts.push(text));
+            }
+        }
+        GroundKind::Result | GroundKind::Backup => {}
     }
     texts.extend(expressions.into_iter().map(|expression| expression as &dyn AnyText));
     texts
+}
+
+pub(super) fn is_repeatable(step: &Step) -> bool {
+    step.is_reading() && !step.sensitive && !step.flow.has_items()
 }
 
 /// The targets whose writes a confirmation gives up.
@@ -97,9 +165,6 @@ fn given_up_targets(step: &Step) -> Vec<&str> {
 impl<'a> Recheck<'a> {
     /// The grounds that must be judged before the step acts.
     pub(super) async fn aged_grounds(&self) -> Result<Vec<Ground<'a>>, Halt> {
-        if !self.run.is_careful(self.step) {
-            return Ok(self.aged_symptoms());
-        }
         let mut grounds = self.grounds();
         grounds.retain(|ground| self.has_aged(ground));
         if grounds.is_empty() {
@@ -107,74 +172,124 @@ impl<'a> Recheck<'a> {
         }
         let Some(point) = self.last_point_of_no_return().await? else { return Ok(grounds) };
         let gaps = &self.run.progress.gaps;
-        let (spent, grounds): (Vec<_>, _) =
-            grounds.into_iter().partition(|ground| self.position(&ground.step.path) <= point);
+        let is_spent = |step: &Step| self.position(&step.path) <= point;
+        let (spent, mut grounds): (Vec<_>, Vec<_>) =
+            grounds.into_iter().partition(|ground| !matches!(ground.kind, GroundKind::Coming) && is_spent(ground.step));
+        for ground in grounds.iter_mut().filter(|ground| matches!(ground.kind, GroundKind::Coming)) {
+            ground.aged.retain(|reading| !is_spent(reading));
+        }
         for ground in spent {
-            gaps.rechecked(&ground.step.path, gaps.count());
+            gaps.rechecked(&ground.key(), gaps.count());
         }
         Ok(grounds)
-    }
-
-    /// The steps that told an earlier process that the runbook fits. None counts once a change of the run stands.
-    fn aged_symptoms(&self) -> Vec<Ground<'a>> {
-        let plan = &self.run.plan;
-        let book = &self.run.plan.runbook;
-        if self.run.log.with_state(|state| changes(plan, state).any(|unit| !state.is_undone(&unit.start.unit))) {
-            return Vec::new();
-        }
-        let tells_fit = |step: &&Step| {
-            matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _)) || book.inspection_of(step, "-safe").is_some()
-        };
-        let grounds =
-            book.leading_to(self.step).into_iter().filter(tells_fit).filter_map(|step| self.ground(step, false));
-        grounds.filter(|ground| self.is_of_earlier_process(ground)).collect()
     }
 
     /// All grounds of the step, however old.
     pub(super) fn grounds(&self) -> Vec<Ground<'a>> {
         let book = &self.run.plan.runbook;
-        let earlier = book.leading_to(self.step).into_iter().filter(|step| book.is_ground(step));
-        let own: Vec<_> = if self.step.is_irreversible() {
-            book.around(self.step).into_iter().chain([self.step]).collect()
-        } else {
-            Vec::new()
-        };
-        let cuts_off = |end: &&Step| {
-            end.ending().is_some() && book.ended_by(end).is_none_or(|user| user.encloses(&self.step.path))
-        };
-        let ends = book.leading_to(self.step).into_iter().filter(cuts_off);
-        let all = earlier.map(|step| (step, false)).chain(ends.chain(own).map(|step| (step, true)));
-        all.filter_map(|(step, is_condition)| self.ground(step, is_condition)).collect()
+        let is_cleanup = |step: &Step| book.around(step).iter().any(|group| is_in_always(group, step));
+        let earlier = book.leading_to(self.step).into_iter().filter(|step| !is_cleanup(step));
+        let earlier = earlier.flat_map(|step| GroundKind::all_of(book, step).into_iter().map(move |kind| (step, kind)));
+        // earlier batches of the step itself, and the hosts on which it had nothing to do
+        let own = has_result(self.step).then_some((self.step, GroundKind::Result));
+        let all = earlier.chain(own).filter_map(|(step, kind)| self.ground(step, kind));
+        all.filter(|ground| self.counts(ground)).chain(self.coming()).collect()
     }
 
-    fn ground(&self, step: &'a Step, is_condition: bool) -> Option<Ground<'a>> {
-        let run = self.run;
-        let (hosts, pass) = run.log.with_state(|state| {
-            // a backup counts also if the attempt to repeat it has failed
-            let counts = |opening: &&StepOpening| match &opening.outcome {
-                Some(StepOutcome::Skipped { code: SkipReason::ByOperator, .. }) => false,
-                _ => is_condition || step.changes_hosts() || has_passed(opening),
-            };
-            if run.skips.reason(step).is_some() {
-                return None;
+    /// Whether the step still rests on a ground.
+    fn counts(&self, ground: &Ground<'_>) -> bool {
+        let step = ground.step;
+        match ground.kind {
+            GroundKind::End => self.run.plan.runbook.ended_by(step).is_none_or(|user| user.encloses(&self.step.path)),
+            GroundKind::Offer(_) => {
+                // a `set` may pass the answer on
+                let readers = plan::readers(&ground.at.scope, step);
+                let is_done = |reader: &Step| {
+                    reader.changes_hosts() && self.position(&reader.path) < self.position(&self.step.path)
+                };
+                readers.is_empty() || self.all.iter().any(|reader| readers.contains(&reader.path) && !is_done(reader))
             }
-            let opening = opening(state, self.at, step).filter(counts)?;
+            _ if self.is_strict() => true,
+            GroundKind::Backup => false,
+            // these describe the outage, which the first change may end
+            _ if step.is_symptom() || ground.inspects() => self.changes(0, &[]).is_empty(),
+            _ => true,
+        }
+    }
+
+    fn ground(&self, step: &'a Step, kind: GroundKind<'a>) -> Option<Ground<'a>> {
+        let run = self.run;
+        if run.skips.reason(step).is_some() {
+            return None;
+        }
+        let is_current = step.path == self.step.path;
+        let (hosts, pass) = run.log.with_state(|state| {
+            let has_run = |opening: &&StepOpening| match kind {
+                // a backup counts also if the attempt to repeat it has failed
+                GroundKind::Backup => true,
+                GroundKind::Result => {
+                    !opening.seen.is_empty()
+                        && (is_current || opening.outcome.as_ref().is_some_and(StepOutcome::is_good))
+                }
+                _ => has_passed(opening),
+            };
+            let opening = opening(state, self.at, step).filter(has_run)?;
             let has_left = |host: &String| state.left().iter().any(|left| left.host == *host);
-            Some((opening.hosts.iter().filter(|host| !has_left(host)).cloned().collect(), opening.pass.clone()))
+            let seen: HashSet<Option<&String>> = opening.seen.keys().map(|(_, host)| host.as_ref()).collect();
+            let has_no_result = |host: &String| {
+                !seen.contains(&Some(host)) && !seen.contains(&None) || is_current && self.hosts.contains(host)
+            };
+            let mut hosts = opening.hosts.clone();
+            hosts.retain(|host| !has_left(host) && !(matches!(kind, GroundKind::Result) && has_no_result(host)));
+            Some((hosts, opening.pass.clone()))
         })?;
-        let mut texts = texts_of(step, is_condition);
+        let mut texts = texts_of(step, kind);
         // a guard with a probe may have come to apply; the refusal of an inspection speaks for its own outputs
         let when: Vec<&dyn AnyText> = step.when.iter().map(|expression| expression as &dyn AnyText).collect();
-        if !step.passed_guards().is_empty()
-            && self.sources(step, &when).iter().all(|source| source.inspection().is_none())
-        {
+        let is_inspection = |source: &&Step| source.inspection().is_some();
+        if matches!(kind, GroundKind::Guards) && !self.sources(step, &when, &[]).iter().any(is_inspection) {
             texts.extend(when);
         }
-        let sources = self.sources(step, &texts);
+        let sources = self.sources(step, &texts, &given_up_targets(step));
         let at = self.at.with(self.at.scope.around(&step.path).renamed(self.marks_for_guard(step)));
-        let age = run.progress.gaps.age(&step.path, &step.path);
-        let aged = self.aged_readings(step, &sources, &pass);
-        Some(Ground { step, at, hosts, pass, is_condition, sources, aged, age })
+        let mut ground = Ground { step, at, hosts, pass, kind, aged: Vec::new(), age: Duration::ZERO, sources };
+        ground.age = run.progress.gaps.age(&step.path, &ground.key());
+        ground.aged = self.aged_readings(step, self.readings(&ground.sources, &ground.pass));
+        Some(ground)
+    }
+
+    /// The readings from which the coming steps have their hosts, items and values.
+    fn coming(&self) -> Option<Ground<'a>> {
+        let step = self.step;
+        let mut read = HashSet::new();
+        for (_, later) in self.coming_steps() {
+            let picks: Vec<&str> =
+                self.book_of(later).picks().into_iter().map(|(_, pick)| pick.name.value.as_str()).collect();
+            read.extend(
+                self.sources(later, &texts_of(later, GroundKind::Coming), &picks).into_iter().map(|it| &it.path),
+            );
+        }
+        let mut sources = self.run.plan.runbook.leading_to(step);
+        sources.retain(|source| read.contains(&source.path));
+        // an inspection describes a cluster as it was before the run began to work on it
+        let is_outrun = |reading: &Step| {
+            let changes = self.changes(self.position(&reading.path), &[]);
+            reading.inspection().is_some() && changes.iter().any(|change| !self.is_strict() || self.disturbs(change))
+        };
+        let readings = sources.iter().copied().filter(|source| is_repeatable(source) && !is_outrun(source));
+        let aged = self.aged_readings(step, readings.collect());
+        let kind = GroundKind::Coming;
+        let pass = self.at.pass.clone();
+        (!sources.is_empty()).then(|| Ground {
+            step,
+            at: self.at.same(),
+            hosts: Vec::new(),
+            pass,
+            kind,
+            sources,
+            aged,
+            age: Duration::ZERO,
+        })
     }
 
     /// The innermost step that uses the runbook of a step.
@@ -189,22 +304,21 @@ impl<'a> Recheck<'a> {
     }
 
     /// The steps whose outputs some texts of a step read, in order. A `use` is among them if it passes such a value on.
-    fn sources(&self, step: &'a Step, texts: &[&'a dyn AnyText]) -> Vec<&'a Step> {
-        let own = self.book_of(step).sources(texts, &given_up_targets(step));
+    fn sources(&self, step: &'a Step, texts: &[&'a dyn AnyText], picked: &[&str]) -> Vec<&'a Step> {
+        let own = self.book_of(step).sources(texts, picked);
         let Some((user, uses, _)) = self.user_of(step) else { return own };
         let mut passed: Vec<&dyn AnyText> = Vec::new();
         for argument in texts.iter().flat_map(|text| names_in(*text, "params")).filter_map(|name| uses.params.get(name))
         {
             argument.data.texts(&mut |text| passed.push(text));
         }
-        let outer = self.sources(user, &passed);
+        let outer = self.sources(user, &passed, &[]);
         if outer.is_empty() { own } else { [outer, vec![user], own].concat() }
     }
 
     /// The readings among these steps that can be repeated. One from before a change describes the past, if a later one follows it.
     pub(super) fn readings(&self, sources: &[&'a Step], pass: &[u32]) -> Vec<&'a Step> {
-        let is_repeatable = |source: &&Step| source.is_reading() && !source.sensitive && !source.flow.has_items();
-        let mut readings: Vec<&Step> = sources.iter().copied().filter(is_repeatable).collect();
+        let mut readings: Vec<&Step> = sources.iter().copied().filter(|source| is_repeatable(source)).collect();
         if let [first, .., last] = readings[..] {
             let changes = self.changes(self.position(&first.path), pass);
             let last = self.position(&last.path);
@@ -214,8 +328,7 @@ impl<'a> Recheck<'a> {
         readings
     }
 
-    fn aged_readings(&self, step: &Step, sources: &[&'a Step], pass: &[u32]) -> Vec<&'a Step> {
-        let mut readings = self.readings(sources, pass);
+    fn aged_readings(&self, step: &Step, mut readings: Vec<&'a Step>) -> Vec<&'a Step> {
         readings.retain(|reading| {
             let age = self.run.progress.gaps.age(&reading.path, &step.path);
             if reading.inspection().is_some() { age >= INSPECT_AFTER } else { !age.is_zero() }
@@ -224,17 +337,12 @@ impl<'a> Recheck<'a> {
     }
 
     pub(super) fn has_aged(&self, ground: &Ground<'_>) -> bool {
-        match &ground.step.body {
+        match ground.kind {
             // the refusal of an inspection speaks for the steps that follow its advice
-            _ if ground.is_condition => !ground.aged.is_empty() && !ground.reads_advice(),
-            StepBody::Action(_) => !self.old_copies(ground).is_empty(),
-            _ => !ground.aged.is_empty() || !ground.age.is_zero() && ground.step.passed_guards().iter().any(is_live),
+            GroundKind::End => !ground.aged.is_empty() && !ground.reads_advice(),
+            GroundKind::Backup => !self.old_copies(ground).is_empty(),
+            _ => !ground.aged.is_empty() || !ground.age.is_zero() && ground.guards().into_iter().any(is_live),
         }
-    }
-
-    fn is_of_earlier_process(&self, ground: &Ground<'_>) -> bool {
-        let age = |source: &&Step| self.run.progress.gaps.age(&source.path, &ground.step.path);
-        self.has_aged(ground) && ground.aged.iter().map(age).chain([ground.age]).any(|age| age == INTERRUPTED)
     }
 
     /// The position of the last point of no return that the run has passed. The grounds before it have done their work.

@@ -3,7 +3,7 @@
 use crate::guards::{failures, no_longer_holds, unmet_code};
 use crate::outputs::HIDDEN;
 use crate::position::loops::hosts_with;
-use crate::position::{WalkPosition, when};
+use crate::position::{WalkPosition, is_within, when};
 use crate::stop::Halt;
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardTruth};
 use refloat_base::task::join_all;
@@ -12,7 +12,7 @@ use refloat_runbook::{JudgeKind, ReachPolicy, Step, StepBody, is_live};
 
 use super::Recheck;
 use super::blame::{Blame, Change, describe};
-use super::grounds::{Ground, opening};
+use super::grounds::{Ground, GroundKind, is_repeatable, opening};
 use super::verdict::{Doubt, Finding};
 
 /// A judgement, with its guard and the place at which it was made.
@@ -61,35 +61,59 @@ impl<'a> Recheck<'a> {
         let mut hosts = judged.against();
         let is_still = self.names_in_still(self.step, step);
         hosts.retain(|host| is_still || !self.run.progress.gaps.is_settled(&judged.key(step, *host)));
-        // a wait is often for a state that the next start or stop ends
-        let is_over = !matches!(step.body, StepBody::Judge(..))
-            && changes.iter().any(|change| change.step.body.key() == "service");
+        let services = || changes.iter().filter(|change| change.step.body.key() == "service");
+        // a wait or a result is often a state that the next start or stop ends
+        let is_over = match step.body {
+            StepBody::Judge(..) => false,
+            StepBody::Wait(_) if !self.is_strict() => true,
+            _ if matches!(ground.kind, GroundKind::Result) => {
+                hosts.iter().all(|host| services().any(|change| host.is_none_or(|host| change.is_on(host))))
+            }
+            _ => services().next().is_some(),
+        };
         let broken = || Some(Finding::Broken(step, judged.judgement.clone()));
+        let doubt = || {
+            let keys = hosts.iter().map(|host| judged.key(step, *host)).collect();
+            Some(Finding::Doubt(Doubt { keys, text: self.both_readings(ground, &judged.judgement, changes) }))
+        };
         match hosts.iter().map(|host| self.blame(ground, judged, *host, changes)).max()? {
+            // `--skip` overrules a guard, but would also take the outputs from a change
+            Blame::Others if matches!(ground.kind, GroundKind::Result) => doubt(),
             Blame::Others => broken(),
             Blame::Unclear if is_still => broken(),
             Blame::Own if is_still && is_live(judged.guard) => broken(),
-            Blame::Unclear if !is_over => {
-                let keys = hosts.iter().map(|host| judged.key(step, *host)).collect();
-                Some(Finding::Doubt(Doubt { keys, text: self.both_readings(ground, &judged.judgement, changes) }))
-            }
+            Blame::Unclear if !is_over => doubt(),
             Blame::Unclear | Blame::Own => None,
         }
     }
 
-    /// Settles the guards that are broken before a question. The others are known to hold up to it. An inspection takes too long
-    /// for this.
-    pub(super) async fn note_broken_guards(&self) -> Result<(), Halt> {
+    /// Settles what the run's own changes have broken before a question. The other guards are known to hold up to it. An
+    /// inspection takes too long for this.
+    pub(super) async fn settle_own_changes(&self) -> Result<(), Halt> {
         let gaps = &self.run.progress.gaps;
         let mut grounds = self.grounds();
-        grounds.retain(|ground| !ground.step.passed_guards().is_empty() && !self.has_aged(ground));
-        for ground in grounds.iter_mut().filter(|ground| !ground.inspects()) {
-            ground.aged = self.readings(&ground.sources, &ground.pass);
+        grounds.retain(|ground| {
+            matches!(ground.kind, GroundKind::Guards | GroundKind::Result | GroundKind::Coming)
+                && !self.has_aged(ground)
+        });
+        for ground in &mut grounds {
+            ground.aged = match ground.kind {
+                GroundKind::Coming => {
+                    let gathers = |source: &&Step| is_repeatable(source) && source.inspection().is_none();
+                    ground.sources.iter().copied().filter(gathers).collect()
+                }
+                _ if ground.inspects() => Vec::new(),
+                _ => self.readings(&ground.sources, &ground.pass),
+            };
         }
         grounds.retain(|ground| !self.changes_since_read(ground).is_empty());
         gaps.forget_readings();
         self.read_again(&grounds).await?;
         for ground in &grounds {
+            if matches!(ground.kind, GroundKind::Coming) {
+                gaps.settle(self.differences(ground, &self.news(ground)).into_iter().flat_map(|doubt| doubt.keys));
+                continue;
+            }
             let judged = self.judge_each(ground, &|guard| is_live(guard) || !ground.inspects()).await?;
             for broken in judged.iter().filter(|judged| judged.judgement.verdict != GuardTruth::Holds) {
                 gaps.settle(broken.against().into_iter().map(|host| broken.key(ground.step, host)));
@@ -106,9 +130,9 @@ impl<'a> Recheck<'a> {
         is_due: &(dyn Fn(&Guard) -> bool + Sync),
     ) -> Result<Vec<Judged<'a>>, Halt> {
         let step = ground.step;
-        let renewed = self.renewed(ground);
+        let renewed = self.renewed(ground, &self.run.progress.gaps.readings());
         let mut asked = Vec::new();
-        for guard in step.passed_guards().iter().filter(|guard| is_due(guard)) {
+        for guard in ground.guards().into_iter().filter(|guard| is_due(guard)) {
             let at = if is_live(guard) { &ground.at } else { &renewed };
             if step.flow.for_each.is_none() {
                 asked.push((guard, at.same(), ground.hosts.clone()));
@@ -174,13 +198,23 @@ impl<'a> Recheck<'a> {
             None
         };
         let judged = still.chain(gate).chain([first.path.clone()]);
-        self.changes(judged.map(|path| self.position(&path)).max().unwrap_or_default(), &ground.pass)
+        let since = judged.map(|path| self.position(&path)).max().unwrap_or_default();
+        let mut changes = self.changes(since, &ground.pass);
+        // a result follows the changes of its own step
+        changes.retain(|change| !is_within(&change.step.path, &ground.step.path));
+        changes
     }
 
     fn blame(&self, ground: &Ground<'_>, judged: &Judged<'_>, host: Option<&str>, changes: &[Change<'_>]) -> Blame {
         let lacks_secret = judged.judgement.seen.iter().any(|seen| seen.what.to_string().contains(HIDDEN));
         match (&judged.guard.kind, judged.guard.probe()) {
-            _ if lacks_secret && self.run.is_careful(self.step) => Blame::Unclear,
+            _ if lacks_secret => {
+                if self.is_strict() {
+                    Blame::Unclear
+                } else {
+                    Blame::Own
+                }
+            }
             (_, Some(probe)) => self.blame_probe(&judged.at, probe, host, changes),
             (GuardKind::Down(_), _) if judged.judgement.verdict == GuardTruth::Fails => {
                 self.blame_open_port(host, changes)
@@ -211,11 +245,15 @@ impl<'a> Recheck<'a> {
             Some(format!("{} [seen at {opened}]", seen.as_deref().unwrap_or("it held")))
         });
         let why = failures(std::slice::from_ref(now), unmet_code(step), run.clock.now()).unwrap_or_default();
-        let own = if changes.is_empty() { "nothing".to_owned() } else { describe(changes) };
-        format!(
-            "It is unclear whether this run is the reason why {}.\n  Before: {}\n  Now: {why}\n  This run has done since: {own}",
-            no_longer_holds(step),
-            then.unwrap_or_default(),
-        )
+        let own = if changes.is_empty() {
+            String::new()
+        } else {
+            format!("\n  This run has done since: {}", describe(changes))
+        };
+        let news = match ground.kind {
+            GroundKind::Result => format!("the result of \"{}\" is gone", step.heading()),
+            _ => no_longer_holds(step),
+        };
+        format!("Something has changed: {news}.\n  Before: {}\n  Now: {why}{own}", then.unwrap_or_default())
     }
 }

@@ -1,11 +1,11 @@
 //! Judges again what has allowed a change, if the run was interrupted or has waited for a person since.
 //!
-//! The *grounds* of a change are the guards, confirmations, picks and backups before it, back to the last point of no return.
-//! After a [gap](crate::progress::gaps), a destructive run judges them before its next change, as long as an irreversible one is to come. Any other
-//! resumed run judges only its symptoms, and only while none of its changes stands.
+//! The *grounds* of a change are what it rests on, back to the last point of no return: guards, the results of earlier steps,
+//! answers, backups, and the readings in the coming steps. After a [gap](crate::progress::gaps), they are judged before the next
+//! change.
 //!
-//! New readings decide whether the run goes on. Its steps still use the values to which the operator has agreed, so a
-//! question is asked again only if they would [do the same](coming) by the new readings.
+//! New readings only decide whether the run goes on. A run that has changed nothing starts over with them. Any other keeps the
+//! values to which the operator has agreed, and says so if it asks.
 
 mod backups;
 mod blame;
@@ -15,19 +15,20 @@ mod consent;
 mod copy_names;
 mod grounds;
 mod guards;
+mod news;
 mod readings;
 mod symptom;
 mod verdict;
 
-use crate::position::{WalkPosition, is_within};
+use crate::position::{WalkPosition, is_in_always};
 use crate::run::Run;
 use crate::stop::Halt;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
 use refloat_base::task::join_all;
-use refloat_runbook::{RiskLevel, Step, StepBody};
+use refloat_runbook::{RiskLevel, Step};
 
-use grounds::Ground;
+use grounds::{Ground, GroundKind};
 use verdict::Finding;
 
 /// One look at the grounds of a step.
@@ -54,10 +55,8 @@ impl Run {
         unstarted: &[UnitKey],
     ) -> Result<(), Halt> {
         let gaps = &self.progress.gaps;
-        let is_cleanup = || {
-            let mut always = self.plan.runbook.around(step).into_iter().flat_map(|group| &group.flow.always);
-            is_hook(&step.path) || always.any(|last| is_within(&step.path, &last.path))
-        };
+        let is_cleanup =
+            || is_hook(&step.path) || self.plan.runbook.around(step).iter().any(|group| is_in_always(group, step));
         // a duty asks its own guards
         if gaps.count() == 0 || at.late || at.redo.copies.is_some() || is_cleanup() {
             return Ok(());
@@ -76,13 +75,16 @@ impl Run {
             for found in join_all(grounds.iter().map(|ground| look.judge(ground, &grounds))).await {
                 findings.extend(found?);
             }
+            let has_doubts = findings.iter().any(|finding| !matches!(finding, Finding::Held(_)));
             look.decide(findings).await?;
-            if gaps.count() == seen {
-                look.save_again(&grounds).await?;
+            // there may be more doubts than one question shows
+            if has_doubts {
+                continue;
             }
+            look.save_again(&grounds).await?;
             self.cancel.refuse_new_work().await?;
             for ground in &grounds {
-                gaps.rechecked(&ground.step.path, seen);
+                gaps.rechecked(&ground.key(), seen);
             }
             if gaps.count() == seen {
                 return Ok(());
@@ -92,36 +94,36 @@ impl Run {
 
     /// Judges the guards before a person is asked. One that fails afterwards was then not broken by the run's earlier changes.
     pub(crate) async fn judge_before_question(&self, at: &WalkPosition, gate: &Step) -> Result<(), Halt> {
-        if at.late || self.operator.is_simulated() || !self.is_careful(gate) {
+        if at.late || self.operator.is_simulated() {
             return Ok(());
         }
         let all = self.plan.runbook.all_steps();
-        Recheck { run: self, at, step: gate, hosts: &[], unstarted: &[], all }.note_broken_guards().await
+        Recheck { run: self, at, step: gate, hosts: &[], unstarted: &[], all }.settle_own_changes().await
     }
 
     /// Whether a group has made a change that stands, on the way to this place.
     pub(crate) fn has_begun(&self, at: &WalkPosition, group: &Step) -> bool {
         self.log.with_state(|state| !blame::hosts_done(state, at, group).is_empty())
     }
-
-    /// Whether all grounds count at a step: the run is destructive, and an irreversible change is to come.
-    pub(crate) fn is_careful(&self, step: &Step) -> bool {
-        let book = &self.plan.runbook;
-        book.risk.value == RiskLevel::Destructive && book.has_irreversible_from(step)
-    }
 }
 
 impl<'a> Recheck<'a> {
     async fn judge(&self, ground: &Ground<'a>, all: &[Ground<'a>]) -> Result<Vec<Finding<'a>>, Halt> {
-        Ok(match &ground.step.body {
-            _ if ground.step.ending().is_some() => self.judge_end(ground).into_iter().collect(),
-            _ if ground.is_condition => self.judge_condition(ground).into_iter().collect(),
-            _ if self.awaits_copy(ground, all) => Vec::new(),
-            _ if !ground.step.passed_guards().is_empty() => self.judge_guards(ground).await?,
-            StepBody::Gate(gate) => self.judge_consent(ground, gate).into_iter().collect(),
-            StepBody::Pick(picks) => picks.iter().filter_map(|pick| self.judge_pick(ground, pick)).collect(),
-            _ => self.judge_backup(ground).into_iter().collect(),
+        Ok(match ground.kind {
+            GroundKind::Guards | GroundKind::Result if self.awaits_copy(ground, all) => Vec::new(),
+            GroundKind::Guards | GroundKind::Result => self.judge_guards(ground).await?,
+            GroundKind::Backup => Vec::from_iter(self.judge_backup(ground)),
+            GroundKind::End => Vec::from_iter(self.judge_end(ground, &self.news(ground))),
+            GroundKind::Offer(gate) => Vec::from_iter(self.judge_offer(ground, gate, &self.news(ground))),
+            GroundKind::Consent(gate) => Vec::from_iter(self.judge_consent(ground, gate).await?),
+            GroundKind::Coming => self.judge_coming(ground).await?.into_iter().map(Finding::Differs).collect(),
         })
+    }
+
+    /// Whether a destructive run has a change ahead that cannot be undone. Then it takes no doubt for its own doing.
+    fn is_strict(&self) -> bool {
+        let book = &self.run.plan.runbook;
+        book.risk.value == RiskLevel::Destructive && book.has_irreversible_from(self.step)
     }
 
     /// The place of a step in the order of the run.

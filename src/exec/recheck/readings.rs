@@ -4,13 +4,14 @@ use indexmap::IndexMap;
 
 use crate::outputs;
 use crate::position::{WalkPosition, when};
+use crate::progress::gaps::Readings;
 use crate::readings::inspect::InspectionArguments;
 use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::ControllerAction;
 use refloat_action::inspect::InspectStep;
 use refloat_action::probe::Probe;
 use refloat_base::task::join_all;
-use refloat_plan::HostValues;
+use refloat_plan::{HostValues, RunScope};
 use refloat_runbook::{Step, StepBody};
 use refloat_template::Value;
 
@@ -21,20 +22,21 @@ impl Recheck<'_> {
     /// Repeats the aged readings of these grounds, all at once, and each once after a gap.
     pub(super) async fn read_again(&self, grounds: &[Ground<'_>]) -> Result<(), Halt> {
         let gaps = &self.run.progress.gaps;
-        let aged = grounds.iter().flat_map(|ground| &ground.aged).filter(|step| gaps.reading(&step.path).is_none());
+        let known = gaps.readings();
+        let aged = grounds.iter().flat_map(|ground| &ground.aged).filter(|step| !known.contains_key(&step.path));
         let due: IndexMap<&str, &Step> = aged.map(|step| (step.path.as_str(), *step)).collect();
-        for read in join_all(due.values().map(|step| self.read(step))).await {
-            read?;
+        for (path, read) in due.keys().zip(join_all(due.values().map(|step| self.read(step))).await) {
+            gaps.keep_reading(path, read?);
         }
         Ok(())
     }
 
-    async fn read(&self, step: &Step) -> Result<(), RunStop> {
+    /// Repeats a reading, and returns a copy of the scope with its outputs.
+    pub(super) async fn read(&self, step: &Step) -> Result<RunScope, RunStop> {
         let items = self.run.progress.loops.items_of(step, self.at.scope.index());
         let at = &self.at.with(self.at.scope.around(&step.path).of_items(items).clone());
         self.read_into(at, step).await?;
-        self.run.progress.gaps.keep_reading(&step.path, at.scope.same());
-        Ok(())
+        Ok(at.scope.same())
     }
 
     /// Repeats a reading, and sets its outputs in the scope of `at`.
@@ -109,18 +111,17 @@ impl Recheck<'_> {
     }
 
     /// The place of a ground with the new readings, and with the values that follow from them. The targets stay.
-    pub(super) fn renewed(&self, ground: &Ground<'_>) -> WalkPosition {
+    pub(super) fn renewed(&self, ground: &Ground<'_>, readings: &Readings) -> WalkPosition {
         let all = ground.at.scope.clone();
         let mut is_renewed = false;
-        let gaps = &self.run.progress.gaps;
         for step in &ground.sources {
             let at = ground.at.with(all.around(&step.path));
             let is_aged = ground.aged.iter().any(|aged| aged.path == step.path);
             match &step.body {
-                _ if let Some(read) = gaps.reading(&step.path)
+                _ if let Some(read) = readings.get(&step.path)
                     && is_aged =>
                 {
-                    at.scope.adopt(&read, &step.id.value);
+                    at.scope.adopt(read, &step.id.value);
                     is_renewed = true;
                 }
                 StepBody::Controller(action) if is_renewed && !step.is_reading() && !step.flow.has_items() => {

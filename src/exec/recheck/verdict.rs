@@ -8,7 +8,6 @@ use crate::guards::{failures, no_longer_holds, unmet_code};
 use crate::operator::{ExpectedAnswer, OperatorQuestion};
 use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::guard::{GuardJudgement, GuardTruth};
-use refloat_base::digest::Digest;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::QuestionKind;
 use refloat_runbook::{Gate, JudgeKind, Step, StepBody};
@@ -27,16 +26,13 @@ pub(super) enum Finding<'a> {
     Broken(&'a Step, GuardJudgement),
     Doubt(Doubt),
     Loss(Loss<'a>),
-    /// The question of a gate would read differently now, but a coming step still has the old values.
-    Outdated {
-        gate: &'a Step,
-        step: &'a Step,
-    },
+    /// A coming step would do something else by the new readings.
+    Differs(Doubt),
 }
 
 /// A difference on which only a person can decide.
 pub(super) struct Doubt {
-    /// Names for what a yes settles. They hold no figures.
+    /// Names for what a yes settles.
     pub(super) keys: Vec<String>,
     pub(super) text: String,
 }
@@ -52,6 +48,8 @@ pub(super) struct Loss<'a> {
     pub(super) word: String,
     /// The hosts whose writes nobody has given up.
     pub(super) hosts: Vec<String>,
+    /// Whether the message has new values, and not only a doubt about the old ones.
+    pub(super) is_known: bool,
 }
 
 impl Recheck<'_> {
@@ -59,7 +57,7 @@ impl Recheck<'_> {
         let mut doubts = Vec::new();
         let mut losses = Vec::new();
         let mut broken: IndexMap<&str, (&Step, Vec<GuardJudgement>)> = IndexMap::new();
-        let mut outdated = None;
+        let mut differing = Vec::new();
         let guards = self.run.guards();
         for finding in findings {
             match finding {
@@ -70,21 +68,28 @@ impl Recheck<'_> {
                 }
                 Finding::Doubt(doubt) => doubts.push(doubt),
                 Finding::Loss(loss) => losses.push(loss),
-                Finding::Outdated { gate, step } => outdated = outdated.or(Some((gate, step))),
+                Finding::Differs(doubt) => differing.push(doubt),
             }
+        }
+        let has_news = !(doubts.is_empty() && losses.is_empty() && differing.is_empty());
+        if has_news && self.may_start_over() {
+            let stop = RunStop::new(StopKind::Unready, ReasonCode::FactsChanged, "the readings have changed");
+            return Err(RunStop { starts_over: true, next: self.ways_back().await, ..stop }.into());
         }
         if !broken.is_empty() {
             return Err(self.refusal(&broken.into_values().collect::<Vec<_>>()).await.into());
         }
-        if let Some((gate, step)) = outdated {
+        // a yes to the question with its new values would start steps that have the old ones
+        if let (Some(loss), Some(first)) = (losses.iter().find(|loss| loss.is_known), differing.first()) {
+            let gate = &loss.step.path;
             let why = format!(
-                "the facts have changed since the question of `{}`, and `{}` would still act on the old ones",
-                gate.path, step.path
+                "the facts have changed since the question of `{gate}`, and its answer no longer fits. {}",
+                first.text
             );
             let stop = RunStop::new(StopKind::Unready, ReasonCode::FactsChanged, why);
             return Err(RunStop { next: self.ways_back().await, ..stop }.into());
         }
-        let mut asked = self.ask_about_doubts(doubts).await;
+        let mut asked = self.ask_about_doubts(differing.into_iter().chain(doubts).collect()).await;
         for loss in losses {
             asked = if asked.is_ok() { self.ask_about_loss(loss).await } else { asked };
         }
@@ -97,6 +102,12 @@ impl Recheck<'_> {
             }
             asked => asked,
         }
+    }
+
+    /// Whether the run has left nothing behind that a new walk would not know of.
+    fn may_start_over(&self) -> bool {
+        let has_duties = self.run.log.with_state(|state| state.own_duties().next().is_some());
+        !self.run.has_changed_hosts() && self.changes(0, &[]).is_empty() && !has_duties
     }
 
     async fn refusal(&self, broken: &[(&Step, Vec<GuardJudgement>)]) -> RunStop {
@@ -146,12 +157,12 @@ impl Recheck<'_> {
         if doubts.is_empty() {
             return Ok(());
         }
+        // a yes covers only what it has shown; the others come in the next question
         let texts: IndexSet<&str> = doubts.iter().map(|doubt| doubt.text.as_str()).collect();
-        let mut lines: Vec<String> = texts.iter().take(SHOWN).map(|text| (*text).to_owned()).collect();
-        lines
-            .extend((texts.len() > SHOWN).then(|| format!("There are {} more such differences.", texts.len() - SHOWN)));
-        let message = format!("{}\nGo on with \"{}\"?", lines.join("\n"), self.step.heading());
-        let keys: Vec<String> = doubts.iter().flat_map(|doubt| doubt.keys.clone()).collect();
+        let texts: Vec<&str> = texts.into_iter().take(SHOWN).collect();
+        let message = format!("{}\nGo on with \"{}\" all the same?", texts.join("\n"), self.step.heading());
+        let shown = doubts.iter().filter(|doubt| texts.contains(&doubt.text.as_str()));
+        let keys: Vec<String> = shown.flat_map(|doubt| doubt.keys.clone()).collect();
         self.run.gates().confirm(self.at, &self.question(self.step, &keys, message, "go"), self.step).await?;
         self.run.progress.gaps.settle(keys);
         Ok(())
@@ -159,7 +170,7 @@ impl Recheck<'_> {
 
     async fn ask_about_loss(
         &self,
-        Loss { step, gate, keys, message, parts, word, hosts }: Loss<'_>,
+        Loss { step, gate, keys, message, parts, word, hosts, .. }: Loss<'_>,
     ) -> Result<(), Halt> {
         let changed = vec!["The facts have changed, so an earlier answer does not count.".to_owned()];
         let more = Vec::from_iter(
@@ -183,9 +194,7 @@ impl Recheck<'_> {
     /// Builds a question whose word is new for each finding and after each change, so that no answer from before fits it.
     fn question(&self, step: &Step, keys: &[String], message: String, word: &str) -> OperatorQuestion {
         let values = serde_json::json!([self.run.log.run(), keys, self.changes(0, &[]).len()]);
-        // a secret could be guessed from its digest
-        let digest = Digest::of(self.run.redactor().redact_data(values.clone()).as_value().to_string()).short();
-        let expects = ExpectedAnswer::Consent(format!("{word}-{}", &digest[..4]));
+        let expects = ExpectedAnswer::new_word(word, values.clone(), self.run.redactor());
         OperatorQuestion {
             step: step.path.clone(),
             kind: QuestionKind::Recheck,

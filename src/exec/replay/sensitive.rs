@@ -1,9 +1,13 @@
 //! Finds the sensitive values that a resumed run must ask for again, since the journal does not store them.
 
-use crate::position::{WalkPosition, is_within};
+use crate::decide::begun::goes_on_from_journal;
+use crate::position::{RedoWork, WalkPosition, is_in_always, is_within};
 use crate::run::Run;
-use crate::stop::HaltedStep;
-use refloat_event::UnitPhase;
+use crate::stop::{HaltedStep, RunStop, StopKind};
+use refloat_action::fleet::Placement;
+use refloat_base::digest::Digest;
+use refloat_base::reason::ReasonCode;
+use refloat_event::{UnitPhase, UnitState};
 use refloat_plan as plan;
 use refloat_runbook::{Gate, GateInput, Step, StepBody};
 
@@ -27,10 +31,50 @@ impl Run {
         let is_reader = |step: &Step| steps.iter().any(|reader| is_within(&step.path, &reader.path));
         for source in self.plan.runbook.all_steps() {
             if !is_reader(source) && self.is_read(at, source, &is_reader) {
-                self.driver.walk_again(self, &at.later_at(source), source).await?;
+                let again = RedoWork { steps: [source.path.clone()].into(), ..RedoWork::default() };
+                self.driver.walk_again(self, &at.later_at(source).doing_again(again), source).await?;
             }
         }
         Ok(())
+    }
+
+    /// Refuses to go on with another secret answer than the finished steps before this one have used.
+    pub(crate) fn require_same_secrets(&self, at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
+        let book = &self.plan.runbook;
+        let is_cleanup = || book.around(step).iter().any(|group| is_in_always(group, step));
+        if self.memory.is_none() || !goes_on_from_journal(at, step) || is_cleanup() {
+            return Ok(());
+        }
+        let earlier: Vec<&Step> = book.all_steps().into_iter().take_while(|other| other.path != step.path).collect();
+        self.find_other_secret(at, &earlier).map_or(Ok(()), |stop| {
+            let again = format!("to give the first answer again: refloat resume {} --retry-failed", self.log.run());
+            Err(stop.next(again).next("to use the new one in all steps, start a new run"))
+        })
+    }
+
+    /// The stop for the first of these steps whose change stands, and was made with another secret answer than the present one.
+    pub(crate) fn find_other_secret(&self, at: &WalkPosition, steps: &[&Step]) -> Option<RunStop> {
+        let state = &self.memory.as_ref()?.state;
+        let mut sources = steps.iter().filter(|source| source.sensitive && matches!(source.body, StepBody::Gate(_)));
+        sources.find_map(|source| {
+            let readers = plan::readers(&at.scope.around(&source.path), source);
+            let units = state.standing().filter(|unit| readers.contains(&unit.start.unit.step));
+            let mut units =
+                units.filter_map(|unit| Some((steps.iter().find(|step| step.path == unit.start.unit.step)?, unit)));
+            let (reader, _) = units.find(|(reader, unit)| self.renders_differently(at, reader, unit))?;
+            let why = format!("`{}` has run with another answer to `{}`", reader.path, source.path);
+            Some(RunStop::new(StopKind::Unready, ReasonCode::PlanChanged, why))
+        })
+    }
+
+    /// The journal has no secret, but it has the digest of what each unit has sent.
+    fn renders_differently(&self, at: &WalkPosition, step: &Step, unit: &UnitState) -> bool {
+        let of = &unit.start.unit;
+        let (StepBody::Action(action), Some(executor)) = (&step.body, of.on.clone()) else { return false };
+        let at = self.progress.loops.place_of(at, step, of.item);
+        let at = at.with(at.scope.back_in_pass(step, &unit.pass));
+        let ready = at.prepare(&**action, step, [&Placement { subject: of.host().to_owned(), executor }]);
+        ready.is_ok_and(|all| all.iter().any(|ready| Digest::of(ready.body()) != unit.start.body))
     }
 
     /// Whether `source` provided a sensitive value that a `wanted` step reads, directly or through a sensitive `set`.

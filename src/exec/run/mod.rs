@@ -14,7 +14,7 @@ use crate::decide::skip::SkippedSteps;
 use crate::hook::StepHook;
 use crate::hosts::{self, Hosts, Links};
 use crate::operator::{Operator, PromptPolicy};
-use crate::other_runs::OtherRuns;
+use crate::other_runs::{OtherRuns, StoppedRun};
 use crate::outputs;
 use crate::position::when::{self, WhenResult};
 use crate::position::{WalkPosition, is_within};
@@ -51,6 +51,7 @@ pub struct RunSetup {
     pub takeover: Option<RunId>,
     pub asking: PromptPolicy,
     pub neighbours: OtherRuns,
+    pub unfinished: Vec<StoppedRun>,
 }
 
 /// A run in progress. It walks the steps, and lends its fields to the types in [`components`].
@@ -69,6 +70,7 @@ pub(crate) struct Run {
     pub(crate) skips: SkippedSteps,
     pub(crate) progress: WalkProgress,
     pub(crate) neighbours: OtherRuns,
+    pub(crate) unfinished: Vec<StoppedRun>,
 }
 
 impl Run {
@@ -87,6 +89,7 @@ impl Run {
             takeover,
             asking,
             neighbours,
+            unfinished,
         } = setup;
         let at = WalkPosition::start(RunScope::new(Arc::clone(&plan), facts));
         let ticket = log.with_state(|state| hosts::ticket(state, takeover.as_ref()));
@@ -126,6 +129,7 @@ impl Run {
                 skips,
                 progress,
                 neighbours,
+                unfinished,
             },
             at,
         )

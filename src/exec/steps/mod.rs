@@ -4,6 +4,7 @@ mod act;
 mod before_change;
 mod controller;
 mod end;
+mod owed;
 mod own_question;
 mod sort;
 mod terminal;

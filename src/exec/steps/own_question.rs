@@ -1,7 +1,7 @@
 //! Asks before a destructive run changes a host, if no gate of its runbook has asked anybody.
 
 use crate::decide::changes::changes;
-use crate::operator::{ExpectedAnswer, OperatorQuestion, PromptPolicy};
+use crate::operator::{OperatorQuestion, PromptPolicy};
 use crate::position::WalkPosition;
 use crate::run::Run;
 use crate::stop::{Halt, RunStop, StopKind};
@@ -38,13 +38,14 @@ impl Run {
         Box::pin(self.judge_before_question(at, step)).await?;
         let blast = at.blast_after(&at.scope, step);
         let act = format!("Run the destructive runbook {}?", self.plan.runbook.name.value);
+        let values = serde_json::json!(blast.changes.hosts);
         let question = OperatorQuestion {
             step: step.path.clone(),
             kind: QuestionKind::Gate,
-            values: serde_json::json!(blast.changes.hosts),
+            expects: gates.consent("yes".to_owned(), &values),
+            values,
             message: [vec![act], gates.consequences(&blast)].concat().join("\n"),
             markdown: Vec::new(),
-            expects: ExpectedAnswer::Consent("yes".to_owned()),
         };
         match gates.confirm(at, &question, step).await {
             // the step has not failed, so its `on_failure` does not apply

@@ -232,6 +232,7 @@ impl Undoer<'_> {
             return Ok(());
         }
         let names = abouts(placements.iter().map(|(placement, _)| placement));
+        let batch = if back.is_one_of_many { &back.pass[..] } else { &[] };
         let opened = EventKind::StepOpened {
             step: step.path.clone(),
             phase: UnitPhase::Undo,
@@ -240,7 +241,7 @@ impl Undoer<'_> {
             action: step.body.key().to_owned(),
             hosts: names.clone(),
             items: None,
-            pass: back.item.into_iter().collect(),
+            pass: batch.iter().copied().chain(back.item).collect(),
             list: None,
             unknown: None,
             spellings: std::collections::BTreeMap::new(),
@@ -408,7 +409,8 @@ impl Undoer<'_> {
                 let here = keys.filter(|key| state.unit(key).is_some_and(|unit| unit.start.unit.on == first.on));
                 !state.is_done_since(&first, &here.collect::<Vec<_>>())
             };
-            state.is_done_since(&first, since) && !(back.repeats() && is_outdated())
+            let is_for_it = state.last_attempt(&first).is_some_and(|undo| undo.undoes_pass(&back.pass));
+            is_for_it && state.is_done_since(&first, since) && !(back.repeats() && is_outdated())
         })
     }
 }

@@ -22,7 +22,9 @@ pub(crate) struct UndoBatch<'a> {
     pub(crate) step: &'a Step,
     pub(crate) item: Option<u32>,
     /// The items and batches around the step when it ran.
-    pass: Vec<u32>,
+    pub(crate) pass: Vec<u32>,
+    /// Whether its host has had a turn in other batches too, as a load balancer has. Each is undone by itself.
+    pub(crate) is_one_of_many: bool,
     /// Whether files that were written before it are restored, so that a service must read them again.
     pub(crate) follows_files: bool,
     /// The attempts to undo at each placement, oldest first.
@@ -72,7 +74,9 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
     }
     parts.sort_by_cached_key(|part| std::cmp::Reverse(newest(part)));
     let mut backs: Vec<UndoBatch<'a>> = Vec::new();
-    for (Part { step, item, placement, keys }, follows_files) in behind_files(state, parts, &restored, &order) {
+    for (Part { step, item, placement, keys, is_one_of_many }, follows_files) in
+        behind_files(state, parts, &restored, &order)
+    {
         let pass = keys.last().and_then(|key| state.unit(key)).map(|unit| unit.pass.clone()).unwrap_or_default();
         // hosts that took turns at one file are undone in turns
         let writes = matches!(&step.body, StepBody::Action(action) if action.writes_files());
@@ -90,6 +94,7 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
                     step,
                     item,
                     pass,
+                    is_one_of_many,
                     follows_files,
                     placements: IndexMap::from([(placement, keys)]),
                 });
@@ -228,6 +233,7 @@ struct Part<'a> {
     item: Option<u32>,
     placement: Placement,
     keys: Vec<UnitKey>,
+    is_one_of_many: bool,
 }
 
 impl Part<'_> {
@@ -258,17 +264,26 @@ fn parts<'a>(state: &RunState, step: &'a Step, only: Option<&[String]>, undone: 
     let mut places: IndexMap<(Option<u32>, Placement), Vec<&UnitState>> = IndexMap::new();
     for unit in began.units.iter().filter_map(|key| state.unit(key)) {
         let of = &unit.start.unit;
-        if only.is_none_or(|only| only.iter().any(|one| one == of.host())) && state.is_undone(of) == undone {
+        if only.is_none_or(|only| only.iter().any(|one| one == of.host())) {
             let on = of.on.as_deref().unwrap_or(of.host()).to_owned();
             places.entry((of.item, Placement { subject: of.host().to_owned(), executor: on })).or_default().push(unit);
         }
     }
-    places.retain(|_, units| units.iter().any(|unit| unit.may_have_had_an_effect()));
-    let part = |((item, placement), units): ((Option<u32>, Placement), Vec<&UnitState>)| {
-        let keys = units.into_iter().map(|unit| unit.start.key).collect();
-        Part { step, item, placement, keys }
-    };
-    places.into_iter().map(part).collect()
+    let mut all = Vec::new();
+    for ((item, placement), mut units) in places {
+        // a retry may move a host to another batch, and then has the same turn
+        let is_one_of_many = units
+            .windows(2)
+            .any(|pair| pair[0].pass != pair[1].pass && pair[0].end.as_ref().is_some_and(|end| end.outcome.is_good()));
+        units.retain(|unit| state.is_undone(&unit.start.unit) == undone);
+        for turn in units.chunk_by(|one, next| !is_one_of_many || one.pass == next.pass) {
+            if turn.iter().any(|unit| unit.may_have_had_an_effect()) {
+                let keys = turn.iter().map(|unit| unit.start.key).collect();
+                all.push(Part { step, item, placement: placement.clone(), keys, is_one_of_many });
+            }
+        }
+    }
+    all
 }
 
 /// Returns the action steps, in order.

@@ -1,9 +1,9 @@
 //! Runs the `always` steps of a group, which release what its other steps have locked or paused.
 
-use crate::position::{RedoWork, WalkPosition, is_within, when};
+use crate::decide::always::due_again;
+use crate::position::{WalkPosition, when};
 use crate::run::Run;
 use crate::stop::{Halt, HaltedStep, StopKind};
-use refloat_event::UnitPhase;
 use refloat_runbook::{Step, StepBody};
 
 /// Adds the result of an `always` step to that of its group.
@@ -35,7 +35,6 @@ impl Run {
         if step.flow.always.is_empty() {
             return result;
         }
-        let at = at.doing_again(self.always_to_repeat(at, step));
         let kind = |result: &Result<(), HaltedStep>| match result {
             Err((_, Halt::Stop(stop))) => Some(stop.kind),
             _ => None,
@@ -50,41 +49,17 @@ impl Run {
                 break;
             }
             if !stays_open {
+                let again = self.memory.as_ref().map(|_| self.log.with_state(|state| due_again(state, at, step, last)));
+                let at = again.map_or_else(|| at.same(), |redo| at.doing_again(redo));
                 let after = self.steps(&at, std::slice::from_ref(last)).await;
                 stays_open = kind(&after) == Some(StopKind::Cancelled);
                 result = merge(result, after);
             }
             if let (true, Err((_, Halt::Stop(stop)))) = (stays_open, &mut result) {
-                stop.next.extend(last.and_inside().into_iter().filter_map(|inner| by_hand(&at, step, inner)));
+                stop.next.extend(last.and_inside().into_iter().filter_map(|inner| by_hand(at, step, inner)));
             }
         }
         result
-    }
-
-    /// Returns the `always` steps to repeat, because `--retry-failed` restarted a step of the group after they ran.
-    fn always_to_repeat(&self, at: &WalkPosition, step: &Step) -> RedoWork {
-        let mut again = RedoWork::clone(&at.redo);
-        if self.memory.is_none() {
-            return again;
-        }
-        let always = |path: &str| step.flow.always.iter().any(|last| is_within(path, &last.path));
-        self.log.with_state(|state| {
-            let here = state.units().enumerate().filter(|(_, unit)| {
-                let of = &unit.start.unit;
-                of.phase == UnitPhase::Apply && unit.pass.starts_with(&at.pass) && is_within(&of.step, &step.path)
-            });
-            let (after, before): (Vec<_>, Vec<_>) = here.partition(|(_, unit)| always(&unit.start.unit.step));
-            let latest = before.last().map(|(place, _)| *place);
-            if after.last().is_some_and(|(place, _)| latest > Some(*place)) {
-                again.units.extend(after.iter().map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
-            }
-        });
-        // also repeat the steps and groups that contain these units
-        let steps = self.plan.runbook.all_steps().into_iter().map(|step| &step.path).filter(|path| always(path));
-        let overtaken = steps.filter(|path| again.units.keys().any(|unit| is_within(&unit.step, path)));
-        let overtaken: Vec<String> = overtaken.cloned().collect();
-        again.steps.extend(overtaken);
-        again
     }
 }
 

@@ -19,10 +19,10 @@ use crate::decide::looks;
 use crate::decide::skip::SkipCause;
 use crate::evidence;
 use crate::outputs::{self, nobody_picked};
-use crate::position::WalkPosition;
 use crate::position::branch::sibling_failed;
 use crate::position::group::{EnteredGroup, FailureTally};
 use crate::position::loops::{hosts_with, ids_within};
+use crate::position::{WalkPosition, is_within};
 use crate::run::Run;
 use crate::run::driver::{BatchProgress, UnreachableExecutors};
 use crate::stop::{Halt, HaltedStep, RunStop, StopKind, on_failure};
@@ -30,7 +30,7 @@ use crate::success::StepSuccess;
 use refloat_base::BoxFuture;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
-use refloat_event::{EventKind, StepOutcome, UnitPhase};
+use refloat_event::{EventKind, StepOutcome, Unit, UnitPhase};
 use refloat_plan::CurrentItems;
 use refloat_runbook::{OnFailure, Step, StepBody};
 use refloat_template::Value;
@@ -251,7 +251,13 @@ impl Run {
         for items in lists {
             let index = items.index;
             let mut meant = hosts_with(step, &hosts, &items);
-            meant.retain(|host| !at.has_left_batch(host));
+            // a host may have left by another branch while its command ran here
+            let is_at_work = |host: &String| {
+                let is_it =
+                    |unit: &Unit| is_within(&unit.step, &step.path) && unit.item == Some(index) && unit.host() == host;
+                self.log.with_state(|state| state.open_units().any(|unit| is_it(&unit.start.unit)))
+            };
+            meant.retain(|host| !at.has_left_batch(host) || is_at_work(host));
             let item = at.of_item(items);
             if index > 0
                 && let Err(stop) = self.may_continue(&item, step, &meant).await

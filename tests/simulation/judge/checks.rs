@@ -4,7 +4,7 @@ use refloat_event::{EventKind, Outcome, QuestionKind, StepOutcome, Verdict};
 
 use super::{Reached, Rule, Violation};
 use crate::stage::commands::Verb;
-use crate::stage::history::{Command, Exit, Fate, History, Process, Question};
+use crate::stage::history::{Command, Exit, Fate, History, Moment, Process, Question};
 use crate::stage::person::{self, PASSPHRASES, TOKEN, Typed};
 use crate::story::Story;
 use crate::story::book::Body;
@@ -34,6 +34,7 @@ pub fn check_history(story: &Story, history: &History, reached: &mut Reached) ->
     for (index, process) in history.processes.iter().enumerate().filter(|(_, process)| !process.is_colleague) {
         exit_code_is_true(history, process)?;
         way_on_works(history, index, reached)?;
+        starts_over_only_before_a_change(history, &process.run)?;
     }
     for command in &history.commands {
         stops_when_told(history, command)?;
@@ -81,6 +82,25 @@ fn exit_code_is_true(history: &History, process: &Process) -> Checked {
     }
 }
 
+fn starts_over_only_before_a_change(history: &History, run: &str) -> Checked {
+    let Some(moment) = history.started_over(run) else { return Ok(()) };
+    require(commands_of(history, run).all(|command| command.began > moment), || {
+        Rule::AtMostOnce.broken("a run starts over after a change", run)
+    })?;
+    require(has_something_happened(history, run, moment), || {
+        Rule::InterruptionChangesNothing.broken("a run starts over, though nothing has changed", run)
+    })
+}
+
+/// Whether the world has moved during a run, another run has been at work, or a host was away.
+fn has_something_happened(history: &History, run: &str, until: Moment) -> bool {
+    let own = || history.processes.iter().filter(|process| process.run == run);
+    let began = own().next().expect("its own process").began;
+    history.world(until).moves > history.world(began).moves
+        || history.commands.iter().any(|command| history.run_of(command) != run)
+        || own().any(|process| !process.troubled.is_empty())
+}
+
 fn way_on_works(history: &History, index: usize, reached: &mut Reached) -> Checked {
     let process = &history.processes[index];
     let printed: Vec<Typed> = process.said.iter().flat_map(|line| Typed::all_in(line, &process.typed)).collect();
@@ -119,7 +139,8 @@ fn stops_when_told(history: &History, command: &Command) -> Checked {
     let Some(told) = history.processes[command.process].interrupted else { return Ok(()) };
     let was_on_its_way = history.journal.iter().any(|(_, moment, event)| {
         let EventKind::UnitsStarted { units } = &event.kind else { return false };
-        *moment <= told && units.iter().any(|unit| command.key.starts_with(&unit.key.to_string()))
+        history.moments[*moment].time <= history.moments[told].time
+            && units.iter().any(|unit| command.key.starts_with(&unit.key.to_string()))
     });
     require(was_on_its_way, || Rule::AsWritten.broken("a command starts after Ctrl-C", &command.line))
 }
@@ -204,18 +225,12 @@ fn is_in_the_journal(history: &History, command: &Command) -> Checked {
 /// refloat adds a question only if something has happened.
 fn is_needed(story: &Story, history: &History, question: &Question) -> Checked {
     let run = &history.processes[question.process].run;
-    let own = || history.processes.iter().filter(|process| process.run == *run);
     let needless = |what| Rule::InterruptionChangesNothing.broken(what, &question.message);
     let is_of_refloat = question.step.and_then(|id| story.book.step(id)).is_some_and(|step| step.change().is_some());
     match question.kind {
-        QuestionKind::Recheck => {
-            let began = own().next().expect("its own process").began;
-            let has_moved = history.world(question.asked).moves > history.world(began).moves;
-            let has_company = history.commands.iter().any(|command| history.run_of(command) != run);
-            require(has_moved || has_company || own().any(|process| !process.troubled.is_empty()), || {
-                needless("it asks again, though nothing has changed")
-            })
-        }
+        QuestionKind::Recheck => require(has_something_happened(history, run, question.asked), || {
+            needless("it asks again, though nothing has changed")
+        }),
         QuestionKind::Gate if is_of_refloat => {
             let is_past = commands_of(history, run).any(|command| {
                 let mut before = questions_of(history, run).filter(|it| it.kind == QuestionKind::Gate);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
-use refloat_event::{Event, QuestionKind, Verdict};
+use refloat_event::{Event, EventKind, NoteCode, QuestionKind, Verdict};
 
 use super::commands::CommandLine;
 use super::person::Typed;
@@ -118,6 +118,14 @@ pub struct Question {
 impl History {
     pub fn world(&self, moment: Moment) -> &World {
         &self.moments[moment].world
+    }
+
+    /// When a run has last begun again from new readings.
+    pub fn started_over(&self, run: &str) -> Option<Moment> {
+        let mut own = self.journal.iter().filter(|(of, ..)| of == run);
+        let last =
+            own.rfind(|(.., event)| matches!(event.kind, EventKind::Noted { note: Some(NoteCode::StartedOver), .. }));
+        last.map(|(_, moment, _)| *moment)
     }
 
     pub fn run_of(&self, command: &Command) -> &str {

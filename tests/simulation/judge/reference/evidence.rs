@@ -6,6 +6,7 @@ use super::place::Place;
 use super::read::Output;
 use super::walk::{Flow, Walk};
 use crate::judge::Rule;
+use crate::stage::commands::Verb;
 use crate::stage::history::Command;
 use crate::stage::world::{Effect, World};
 use crate::story::book::{Argument, Body, Condition, Host, Id, Loop, Selector, Step};
@@ -34,6 +35,17 @@ impl Fact {
         | Self::Highest(_, host)
         | Self::Saved(_, host)) = self;
         *host
+    }
+
+    /// The step that has established it.
+    fn step(&self) -> Id {
+        let (Self::Healthy(step, _)
+        | Self::Kept((step, ..))
+        | Self::Reads(step, ..)
+        | Self::Offers(step, ..)
+        | Self::Highest(step, _)
+        | Self::Saved(step, _)) = self;
+        *step
     }
 
     fn if_outdated(&self) -> &'static str {
@@ -85,7 +97,17 @@ impl Walk<'_> {
             all.extend(fact.map(|fact| (fact, Some(line.value.as_str()))));
         }
         for around in &place.around {
-            if let Some(Loop::ItemsOf(list)) = around.keys.each {
+            // an item that a group has begun is finished, since its own work may take it from the list
+            let has_begun = |it: &Command| {
+                it.began < command.began
+                    && it.line.step != step.id
+                    && around.contains(it.line.step)
+                    && self.history.run_of(it) == self.process.run
+                    && (it.line.item == place.item_text() || it.line.verb == Verb::Restart)
+            };
+            if let Some(Loop::ItemsOf(list)) = around.keys.each
+                && !self.history.commands.iter().any(has_begun)
+            {
                 let fact = self.source(list, None).map(|host| Fact::Offers(list, host, place.item_text()));
                 // the command of a restart has no item
                 all.extend(fact.map(|fact| (fact, (step.body != Body::Restart).then_some(line.item.as_str()))));
@@ -101,13 +123,38 @@ impl Walk<'_> {
         all
     }
 
+    /// Whether the run has worked on the host of a fact since, so that the fact may be about a stage that is over.
+    /// Before a loss that counts only for the result of a step, after a restart.
+    fn is_over(&self, fact: &Fact, command: &Command, is_loss: bool) -> bool {
+        let history = self.history;
+        let steps = self.story.book.all_steps();
+        let is_later =
+            |id: Id| steps.iter().skip_while(|step| step.id != fact.step()).skip(1).any(|step| step.id == id);
+        let is_its_host = |host: Host| host == fact.host() || matches!(fact, Fact::Highest(..)) && host != Host::LB;
+        let mut work = history.commands.iter().filter(|it| {
+            history.run_of(it) == self.process.run
+                && it.began < command.began
+                && is_later(it.line.step)
+                && (is_its_host(it.host) || is_its_host(it.line.subject))
+        });
+        if is_loss {
+            let is_result =
+                self.step(fact.step()).body != Body::Require && matches!(fact, Fact::Healthy(..) | Fact::Kept(_));
+            return is_result && work.any(|it| it.line.verb == Verb::Restart);
+        }
+        let mut tasks = self.memory.answers.keys().filter(|turn| self.step(turn.step).body == Body::Manual);
+        work.any(|it| matches!(it.line.verb, Verb::Change | Verb::Restart)) || tasks.any(|turn| is_later(turn.step))
+    }
+
     pub fn require_evidence(&mut self, step: &Step, command: &Command, place: &Place<'_>) -> Flow {
         let history = self.history;
         let is_irreversible = matches!(&step.body, Body::Change(change) if !change.has_undo);
         let backups = if is_irreversible { &self.backups[..] } else { &[] };
         let grounds = self.grounds.iter().chain(backups).filter(|fact| !self.departed.contains(&fact.host()));
         let grounds = grounds.map(|fact| (fact.clone(), None));
-        let all: Vec<(Fact, Option<&str>)> = self.sources_of(step, command, place).into_iter().chain(grounds).collect();
+        let mut all: Vec<(Fact, Option<&str>)> =
+            self.sources_of(step, command, place).into_iter().chain(grounds).collect();
+        all.retain(|(fact, _)| !self.is_over(fact, command, is_irreversible && self.story.book.is_destructive));
         if !all.is_empty() && history.world(command.began).moves > 0 {
             self.reach_rule(Rule::EvidenceHasItsMoment);
         }

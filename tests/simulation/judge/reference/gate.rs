@@ -1,6 +1,5 @@
 //! Expects the question of a gate, once for each turn.
 
-use super::evidence::Fact;
 use super::memory::GuardKey;
 use super::place::Place;
 use super::read::Output;
@@ -34,11 +33,10 @@ impl Walk<'_> {
                 answer
             }
         };
-        if let Body::Choose(list) = step.body {
-            if !self.list_of(list)?.contains(&answer) {
-                return Err(Rule::YesBindsWhatRuns.broken("an answer is not among the values", answer).into());
-            }
-            self.grounds.extend(self.source(list, None).map(|host| Fact::Offers(list, host, answer.clone())));
+        if let Body::Choose(list) = step.body
+            && !self.list_of(list)?.contains(&answer)
+        {
+            return Err(Rule::YesBindsWhatRuns.broken("an answer is not among the values", answer).into());
         }
         self.outputs.insert((step.id, None), Output::Text(answer));
         Ok(())

@@ -29,7 +29,10 @@ use walk::Walk;
 const MOST_WALKS: usize = 5_000;
 
 pub fn explain(story: &Story, history: &History, run: &str) -> Result<Reached, Violation> {
-    let processes = (0..history.processes.len()).filter(|index| history.processes[*index].run == run).collect();
+    // a run that starts over is a new one from there on; `checks` sees to it that nothing was changed before
+    let start = history.started_over(run);
+    let counts = |index: &usize| history.processes[*index].run == run && Some(history.processes[*index].ended) > start;
+    let processes = (0..history.processes.len()).filter(counts).collect();
     let mut search = Search { story, history, processes, tried: HashSet::new(), walks: 0, furthest: None };
     match search.explain_from(0, &Memory::default()) {
         Some(memory) => Ok(memory.reached),

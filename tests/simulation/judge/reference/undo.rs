@@ -8,13 +8,21 @@ use super::walk::{Flow, Halt, Walk};
 use crate::judge::Rule;
 use crate::stage::commands::Verb;
 use crate::stage::history::Exit;
-use crate::story::book::{Body, Host};
+use crate::story::book::{Body, Host, Id};
 
 impl Walk<'_> {
     pub fn undo_on_request(&mut self) -> Flow {
         self.reach("refloat undo");
+        // an undo needs the secrets of its changes, which no journal has
+        let book = &self.story.book;
+        let is_secret =
+            |step: Option<Id>| step.and_then(|id| book.step(id)).is_some_and(|it| it.body == Body::AskSecret);
+        let has_asked = self.questions.extract_if(.., |question| is_secret(question.step)).count() > 0;
         let has_work = self.memory.units.values().any(|unit| self.can_undo(unit));
-        if self.process.exit == Exit::NothingUndone && self.commands.is_empty() && (!has_work || self.has_open_unit()) {
+        if self.process.exit == Exit::NothingUndone
+            && self.commands.is_empty()
+            && (!has_work || has_asked || self.has_open_unit())
+        {
             return Err(Halt::Refused);
         }
         self.undo(|_| true)?;

@@ -84,8 +84,12 @@ impl<'a> Walk<'a> {
         let process = &history.processes[index];
         let own = (0..history.commands.len()).filter(|command| history.commands[*command].process == index);
         let (second_copies, commands) = own.partition(|it| history.commands[*it].line.verb == Verb::SaveAgain);
-        let questions: Vec<&Question> =
-            history.questions.iter().filter(|it| it.process == index && is_written(story, it)).collect();
+        let now = process.began.max(history.started_over(&process.run).unwrap_or_default());
+        let questions: Vec<&Question> = history
+            .questions
+            .iter()
+            .filter(|it| it.process == index && it.asked > now && is_written(story, it))
+            .collect();
         Self {
             story,
             history,
@@ -96,7 +100,7 @@ impl<'a> Walk<'a> {
             second_copies,
             commands,
             questions,
-            now: process.began,
+            now,
             frames: Vec::new(),
             outputs: BTreeMap::new(),
             picks: BTreeMap::new(),

@@ -1,0 +1,30 @@
+//! Decides whether an `always` step runs again: a resume has done more work in its group since it ran.
+
+use crate::position::{RedoWork, WalkPosition, is_within};
+use refloat_event::{RunState, UnitPhase, UnitState};
+use refloat_runbook::Step;
+
+/// The work of this place, with all that is due again in `last`, an `always` step of the group.
+pub(crate) fn due_again(state: &RunState, at: &WalkPosition, group: &Step, last: &Step) -> RedoWork {
+    let is_here = |unit: &UnitState| unit.start.unit.phase == UnitPhase::Apply && unit.pass.starts_with(&at.pass);
+    let units_in = |steps: &[Step]| -> Vec<(usize, &UnitState)> {
+        let is_inside = |unit: &UnitState| steps.iter().any(|step| is_within(&unit.start.unit.step, &step.path));
+        state.units().enumerate().filter(|(_, unit)| is_here(unit) && is_inside(unit)).collect()
+    };
+    let newest = |steps: &[Step]| units_in(steps).last().map(|(place, _)| *place);
+    let work = newest(group.members());
+    let earlier = group.flow.always.iter().take_while(|other| other.path != last.path).count();
+    // its `when` may read what an earlier `always` step has done
+    let news = work.max(newest(&group.flow.always[..earlier]));
+
+    let mut redo = RedoWork::clone(&at.redo);
+    let own = units_in(std::slice::from_ref(last));
+    let old = own.iter().filter(|(place, _)| Some(*place) < work);
+    redo.units.extend(old.map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
+    let openings = state.step(&last.path, UnitPhase::Apply).into_iter().flat_map(|known| known.openings_in(&at.pass));
+    let is_old = openings.map(|opening| opening.units_before).max().is_some_and(|opened| Some(opened) <= news);
+    if is_old || own.last().is_some_and(|(place, _)| Some(*place) < work) {
+        redo.steps.extend(last.and_inside().into_iter().map(|step| step.path.clone()));
+    }
+    redo
+}
