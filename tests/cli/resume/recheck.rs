@@ -1,4 +1,4 @@
-//! A destructive run judges again what has allowed a change: after a resume, and after a question that stayed open.
+//! A run judges again what has allowed a change: after a resume, and after a question that stayed open.
 
 use std::fs;
 
@@ -337,13 +337,147 @@ fn two_questions_are_answered_in_one_resume() {
 }
 
 #[test]
-fn further_writes_ask_nothing() {
+fn figure_that_has_grown_asks_again() {
     let agree = "{ id: agree, confirm: { message: 'Rows: {{outputs.see.role}}.', loses: \"['a']\" } }";
     let env = env(&[HEALTHY, SEE, agree, COMMAND, HALTS, WIPE]);
     env.write("role", "7");
     halt(&env);
     env.write("role", "4711");
+    env.ends(1, "resume").is(1, "Rows: 4711.");
+    assert!(!is_wiped(&env));
+}
+
+const CLOCK: &str = "{ id: see, gather: { now: { command: 'date +%s%N' } } }";
+
+#[test]
+fn figure_that_keeps_moving_asks_once_more() {
+    let agree = "{ id: agree, confirm: { message: 'Rows: {{outputs.see.now}}.' } }";
+    let env = env(&[HEALTHY, CLOCK, agree, WIPE]);
+    let mut run = asking(&env);
+    run.types("yes");
+    let word = new_word(&mut run);
+    run.types(&word);
+    let (code, screen) = run.end();
+    assert!(code == Some(0) && is_wiped(&env), "{screen}");
+}
+
+#[test]
+fn clock_in_a_command_asks_nothing() {
+    let env =
+        env(&[HEALTHY, CLOCK, AGREE, "{ id: wipe, run: 'mv HERE/data HERE/old-{{outputs.see.now}}', undo: none }"]);
+    let mut run = asking(&env);
+    run.types("yes");
+    let (code, screen) = run.end();
+    assert!(code == Some(0) && is_wiped(&env), "{screen}");
+}
+
+/// Waits for a question that is asked again, and returns its word.
+fn new_word(run: &mut Terminal) -> String {
+    let prompt = run.prompt().expect("it asks again");
+    prompt.split_whitespace().find(|word| word.starts_with("yes-")).expect("a word").to_owned()
+}
+
+#[test]
+fn run_that_has_changed_nothing_starts_over() {
+    let agree = "{ id: agree, confirm: { message: 'Delete {{outputs.see.role}}?' } }";
+    let env = env(&[HEALTHY, SEE, agree, "{ id: wipe, run: 'rm HERE/{{outputs.see.role}}', undo: none }"]);
+    for name in ["20270101", "20270102"] {
+        env.write(name, "");
+    }
+    env.write("role", "20270101");
+    let yes = answer(&env.ends(4, RUN));
+    env.write("role", "20270102");
+    let said = env.ends(4, &format!("resume @1 {yes}"));
+    assert!(said.all().contains("Delete 20270102?") && env.path("20270102").exists(), "{said:?}");
+    env.ends(0, &format!("resume @1 {}", answer(&said)));
+    assert!(env.path("20270101").exists() && !env.path("20270102").exists());
+    env.ends(0, "report @1 --verify");
+}
+
+#[test]
+fn question_says_what_going_on_does() {
+    let env = halted(&[SEE, WRITE, HALTS, "{ id: wipe, run: 'rm -f HERE/data {{outputs.see.role}}', undo: none }"]);
+    env.write("role", "primary");
+    let said = env.ends(1, "resume").all();
+    let order = ["Going on does this", "standby", "A new run does this", "primary"].map(|words| said.find(words));
+    assert!(order[0].is_some() && order.is_sorted() && !is_wiped(&env), "{said}");
+}
+
+#[test]
+fn result_of_an_earlier_step_is_judged() {
+    let send = "{ id: send, copy: { from: HERE/data, to: HERE/archive }, verify: { path: HERE/archive } }";
+    let env = halted(&[HEALTHY, send, HALTS, WIPE]);
+    remove(&env, "archive");
+    env.ends(1, "resume").is(1, "the result of \"send\" is gone");
+    assert!(!is_wiped(&env));
+}
+
+#[test]
+fn deleted_items_are_no_news() {
+    let list = "{ id: see, gather: { old: { command: 'ls HERE/old', parse: lines } } }";
+    let agree = "{ id: agree, confirm: { message: 'Delete {{join(outputs.see.old)}}?' } }";
+    let delete = "{ id: wipe, for_each: outputs.see.old, run: '[ {{item}} = one ] || [ -e HERE/go ]; rm HERE/old/{{item}}', undo: none }";
+    let env = env(&[HEALTHY, list, agree, delete]);
+    for name in ["old/one", "old/two"] {
+        env.write(name, "");
+    }
+    fails(&env);
+    env.write("go", "");
+    env.ends(0, "resume --retry-failed");
+    assert!(!env.path("old/two").exists());
+}
+
+#[test]
+fn only_a_move_of_the_data_spares_the_second_backup() {
+    let restart = "{ id: other, service: { name: web, state: restarted } }";
+    let rotate = "{ id: other, move: { from: HERE/role, to: HERE/role.1 } }";
+    let aside = "{ id: other, move: { from: HERE/data, to: HERE/aside } }";
+    for (step, count) in [(restart, 2), (rotate, 2), (aside, 1)] {
+        let env = halted(&[HEALTHY, SAVE, step, HALTS, "{ id: wipe, run: rm -f HERE/data, undo: none }"]);
+        env.ends(0, "resume");
+        assert_eq!(copies(&env).len(), count, "{step}");
+    }
+}
+
+/// A reversible run that has failed at `halts`, which a resume passes.
+fn reversible(steps: &[&str]) -> TestEnv {
+    let env = restarts::env(&steps.join(", "));
+    env.write("healthy", "");
+    env.ends(1, RUN).is(1, "halts");
+    env.write("go", "");
+    env
+}
+
+#[test]
+fn reversible_run_judges_its_guards_too() {
+    let env = reversible(&[HEALTHY, WRITE, HALTS, COMMAND]);
+    remove(&env, "healthy");
+    env.ends(1, "resume").is(1, "`healthy` no longer holds");
+}
+
+#[test]
+fn command_ends_the_stage_of_a_reversible_run() {
+    let env = reversible(&[HEALTHY, "{ id: breaks, run: rm HERE/healthy, undo: none }", HALTS, COMMAND]);
     env.ends(0, "resume");
+}
+
+#[test]
+fn overtaken_run_names_the_later_one() {
+    let env = reversible(&[WRITE, HALTS, COMMAND]);
+    env.write("other.yaml", &env.read("r.yaml").replace("content: new", "content: newer"));
+    env.ends(0, "run other.yaml -i i.yaml");
+    let said = env.ends(1, "resume @2");
+    said.is(1, "has changed a since this run did");
+    env.ends(0, &format!("resume @2 {}", answer(&said)));
+}
+
+#[test]
+fn new_run_does_not_skip_the_restart_of_an_unfinished_one() {
+    let restart = "{ id: restart, when: outputs.write.changed, run: touch HERE/restarted, undo: none }";
+    let env = reversible(&[WRITE, HALTS, restart]);
+    env.ends(4, RUN).is(4, "to finish that run: refloat resume");
+    env.ends(0, "resume @2 --retry-failed");
+    assert!(env.path("restarted").exists());
 }
 
 #[test]
@@ -468,7 +602,7 @@ fn changed_question_is_not_asked_while_a_step_has_the_old_values() {
         env.write("standby", "");
         env.write("role", "primary");
         let said = env.ends(1, "resume --retry-failed");
-        said.is(1, "`wipe` would still act on the old ones");
+        said.is(1, "New readings would change \"wipe\"");
         assert!(!said.all().contains("Delete primary") && env.path("standby").exists(), "{delete}\n{said:?}");
     }
 }
