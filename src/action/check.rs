@@ -92,6 +92,8 @@ pub enum MissingResource<'a> {
     Room,
     /// A file system that is not mounted read-only, and a file that is not immutable or append-only.
     WritableMount,
+    /// A folder that others cannot write. A change of a file in it does not make one.
+    SafeFolder,
     /// The file that the action reads, which may be on another host.
     Source,
     /// A change to another file, which overrules the action's own.
@@ -222,6 +224,7 @@ impl HostEffects {
                 _,
                 MissingResource::Other
                 | MissingResource::WritableMount
+                | MissingResource::SafeFolder
                 | MissingResource::Elsewhere
                 | MissingResource::Room,
             ) => true,
@@ -282,8 +285,9 @@ impl HostEffects {
             (MayCreate::Paths(_), EffectReach::Paths(others)) => self.names(others),
             _ => self.may_decide(other),
         };
-        self.may_provide(missing)
-            && (!matches!(missing, MissingResource::Other | MissingResource::WritableMount) || there())
+        let is_at_path =
+            matches!(missing, MissingResource::Other | MissingResource::WritableMount | MissingResource::SafeFolder);
+        self.may_provide(missing) && (!is_at_path || there())
     }
 
     /// Whether this action may change the result of a guard or probe.

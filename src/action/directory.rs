@@ -209,7 +209,7 @@ fi
 [ -d "$dir" ] || { echo "$dir is not a folder; create it in an earlier step" >&2; exit 6; }
 case $(modeof "$dir") in
 [1357]??[2367]) [ ! -d "$path" ] || [ -O "$path" ] || { echo "$path belongs to another user, and others can write to $dir" >&2; exit 7; };;
-*[2367]) echo "others can write to $dir, and could replace it" >&2; exit 7;;
+*[2367]) echo "others can write to $dir, and could replace it" >&2; exit 21;;
 esac
 u=; [ -z "$owner" ] || u=$(uid "$owner")
 g=; [ -z "$group" ] || g=$(gid "$group")

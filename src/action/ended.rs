@@ -161,6 +161,7 @@ pub(super) fn missing(exit: i32) -> MissingResource<'static> {
     match exit {
         permissions::NO_ROOM => MissingResource::Room,
         permissions::READ_ONLY => MissingResource::WritableMount,
+        permissions::SHARED_FOLDER => MissingResource::SafeFolder,
         permissions::NOBODY => MissingResource::User,
         _ => MissingResource::Other,
     }

@@ -282,6 +282,10 @@ pub trait PreparedAction: Debug + Send + Sync {
     fn with_repeat(&self) -> Option<Box<dyn PreparedAction>> {
         None
     }
+    /// The same action, with an undo that renames what is in its way by this suffix.
+    fn setting_aside(&self, _suffix: &str) -> Option<Box<dyn PreparedAction>> {
+        None
+    }
     /// The path that it replaces as a whole, if any.
     fn writes(&self) -> Option<String> {
         None

@@ -119,7 +119,7 @@ dir=$(dirname -- "$path")
 if [ "$4" != follow ]; then
   [ ! -L "$dir" ] || { echo "$dir is a symbolic link; add follow: true to write through it" >&2; exit 4; }
   case $(stat -c %a -- "$dir") in
-  *[2367]) echo "others can write to $dir; add follow: true to allow it" >&2; exit 5;;
+  *[2367]) echo "others can write to $dir; add follow: true to allow it" >&2; exit 21;;
   esac
 fi
 before= verb=create

@@ -98,16 +98,18 @@ impl Action for MoveAction {
         let from = cx.path(&self.from)?;
         let to = cx.path(&self.to)?;
         apart(&from, &to).map_err(invalid)?;
-        Ok(Box::new(Rename { from, to, follow: self.follow, work: cx.login.work(cx.timeout) }))
+        Ok(Box::new(Rename { from, to, follow: self.follow, aside: None, work: cx.login.work(cx.timeout) }))
     }
 }
 
 /// A rendered move.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Rename {
     from: String,
     to: String,
     follow: bool,
+    /// The path to which its undo moves what has appeared at `from`.
+    aside: Option<String>,
     work: UnitWork,
 }
 
@@ -168,6 +170,7 @@ if ! there "$to"; then
   if there "$from"; then echo same; exit 0; fi
   echo "neither $from nor $to exists" >&2; exit 4
 fi
+if there "$from" && [ -n "${5-}" ] && ! there "$5"; then mv -n -- "$from" "$5"; fi
 if there "$from"; then echo "both $from and $to exist" >&2; exit 3; fi
 relocate "$to" "$from" "$f"
 if there "$to"; then echo "$from was created during the move" >&2; exit 3; fi
@@ -242,6 +245,11 @@ impl PreparedAction for Rename {
         })
     }
 
+    fn setting_aside(&self, suffix: &str) -> Option<Box<dyn PreparedAction>> {
+        let aside = Some(format!("{}{suffix}", self.from.trim_end_matches('/')));
+        Some(Box::new(Self { aside, ..self.clone() }))
+    }
+
     fn undoes(&self) -> Option<String> {
         Some(format!("{} → {}", self.to, self.from))
     }
@@ -252,8 +260,9 @@ impl PreparedAction for Rename {
         applied: &'a [UnitKey],
     ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let script =
+            let mut script =
                 BuiltInScript { call: "move-undo", text: format!("{ATTRIBUTES}{COMMON}{UNDO}"), ..self.script("go") };
+            script.args.extend(self.aside.clone());
             super::put_back(writer, applied, script, &self.work).await
         })
     }
@@ -290,10 +299,16 @@ fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswe
 fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let from = call.arg(1);
     let to = call.arg(2);
+    let aside = call.arg(4);
     let there = |path| host.files.get(path).is_some();
     match (call.record(host), there(from), there(to)) {
         (None, ..) | (_, true, false) => good("same\n"),
         (_, false, false) => bad(4, format_args!("neither {from} nor {to} exists")),
+        (_, true, true) if !aside.is_empty() && !there(aside) => {
+            host.files.rename(from, aside);
+            host.files.rename(to, from);
+            good("moved\n")
+        }
         (_, true, true) => bad(3, format_args!("both {from} and {to} exist")),
         (_, false, true) => {
             host.files.rename(to, from);

@@ -75,6 +75,9 @@ pub const NO_ROOM: i32 = 11;
 /// The exit code of a script that would write to a read-only file system, or change an immutable or append-only file.
 pub const READ_ONLY: i32 = 20;
 
+/// The exit code of a script that would write into a folder in which others could redirect that.
+pub const SHARED_FOLDER: i32 = 21;
+
 /// The exit code of a script if a user or group does not exist, or cannot be made the owner.
 pub const NOBODY: i32 = 12;
 

@@ -21,7 +21,7 @@ found=$(LC_ALL=C stat -c '%h %u %g %a' -- "$dir" ${found:+"$found"}) || :
 if [ "$follow" != follow ]; then
   [ ! -L "$path" ] || { echo "$path is a symbolic link; add follow: true to write through it" >&2; exit 4; }
   case ${found%%[!0-9 ]*} in
-  *[2367]) echo "others can write to $dir; add follow: true to allow it" >&2; exit 5;;
+  *[2367]) echo "others can write to $dir; add follow: true to allow it" >&2; exit 21;;
   esac
 fi
 [ ! -d "$path" ] || { echo "$path is a folder" >&2; exit 6; }

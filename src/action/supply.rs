@@ -236,7 +236,10 @@ impl LikelySupply {
             | (Self::Units, MissingResource::Service | MissingResource::Start)
             | (Self::Path(_) | Self::SomePath, MissingResource::Elsewhere) => true,
             (_, MissingResource::Path(wanted)) => self.reaches(wanted),
-            (_, MissingResource::Other) => match &own.reach {
+            (Self::Path(folder), MissingResource::SafeFolder) => {
+                own.thing.as_ref().is_none_or(|path| overlap(folder, path) && folder.len() < path.len())
+            }
+            (_, MissingResource::Other | MissingResource::SafeFolder) => match &own.reach {
                 EffectReach::Paths(paths) => paths.iter().any(|path| self.reaches(path)),
                 EffectReach::AnyPath | EffectReach::Anything => {
                     own.thing.as_ref().is_none_or(|path| self.reaches(path))

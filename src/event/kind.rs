@@ -105,6 +105,9 @@ pub enum EventKind {
         /// The outputs that come from a private file, and are not shown.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         private: Vec<String>,
+        /// Four hexadecimal digits by which a resume recognises the values of a sensitive `gather`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        fingerprint: Option<String>,
         millis: u64,
     },
     /// A person set the outcome of a unit that is open or ended `unknown`.
@@ -337,6 +340,8 @@ pub struct UnitOutputs {
     pub untouched: bool,
     /// The names of the values that come from a private file.
     pub private: Vec<String>,
+    /// What is stored instead of the values of a sensitive `gather`.
+    pub fingerprint: Option<String>,
 }
 
 impl From<RedactedJson> for UnitOutputs {

@@ -285,7 +285,18 @@ impl RunState {
                 let output = UnitOutput { stream: *stream, blob: blob.clone(), omitted: *omitted, tail: tail.clone() };
                 self.running(key)?.output.push(output);
             }
-            EventKind::UnitEnded { key, outcome, outputs, unknown, spellings, whole, untouched, private, millis } => {
+            EventKind::UnitEnded {
+                key,
+                outcome,
+                outputs,
+                unknown,
+                spellings,
+                whole,
+                untouched,
+                private,
+                fingerprint,
+                millis,
+            } => {
                 let end = UnitEnd {
                     outcome: outcome.clone(),
                     outputs: outputs.clone(),
@@ -294,6 +305,7 @@ impl RunState {
                     whole: *whole,
                     untouched: *untouched,
                     private: private.clone(),
+                    fingerprint: fingerprint.clone(),
                     millis: *millis,
                     at,
                     marked_by: None,
@@ -644,6 +656,7 @@ impl RunState {
             whole: false,
             untouched,
             private: Vec::new(),
+            fingerprint: None,
             millis,
             at,
             marked_by,

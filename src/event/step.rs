@@ -196,6 +196,8 @@ pub struct UnitEnd {
     pub untouched: bool,
     /// The outputs that come from a private file, and are not shown.
     pub private: Vec<String>,
+    /// What is stored instead of the values of a sensitive `gather`.
+    pub fingerprint: Option<String>,
     /// The duration, measured where it ran.
     pub millis: u64,
     /// When the outcome was written.

@@ -91,6 +91,7 @@ fn end(unit: &Unit, outcome: Outcome) -> EventKind {
         whole: false,
         untouched: false,
         private: Vec::new(),
+        fingerprint: None,
         millis: 5,
     }
 }
@@ -563,6 +564,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 whole: false,
                 untouched: false,
                 private: Vec::new(),
+                fingerprint: None,
                 millis: n,
             },
             9 => EventKind::UnitMarked { key, outcome, by: name },

@@ -102,6 +102,7 @@ impl History {
             whole: false,
             untouched: false,
             private: Vec::new(),
+            fingerprint: None,
             millis: 1,
         });
     }

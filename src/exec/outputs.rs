@@ -36,7 +36,7 @@ pub(crate) fn written<'a>(
     let values = Value::map(values.into_iter().map(|(name, value)| (name.clone(), value.clone())));
     let spellings = spellings(&values, redactor);
     let (values, unknown) = kept(&values, redactor);
-    UnitOutputs { values, unknown, spellings, whole: true, untouched: false, private: Vec::new() }
+    UnitOutputs { values, unknown, spellings, whole: true, ..UnitOutputs::default() }
 }
 
 /// The text of each number such as `1.10`, by JSON pointer. The journal's JSON has only its value.
@@ -278,10 +278,22 @@ mod tests {
     use refloat_event::Outcome;
 
     fn ended(found: UnitOutputs) -> UnitEnd {
-        let UnitOutputs { values: outputs, unknown, spellings, whole, untouched, private } = found;
+        let UnitOutputs { values: outputs, unknown, spellings, whole, untouched, private, fingerprint } = found;
         let outcome = Outcome::Ok;
         let at = Timestamp(0);
-        UnitEnd { outcome, outputs, unknown, spellings, whole, untouched, private, millis: 1, at, marked_by: None }
+        UnitEnd {
+            outcome,
+            outputs,
+            unknown,
+            spellings,
+            whole,
+            untouched,
+            private,
+            fingerprint,
+            millis: 1,
+            at,
+            marked_by: None,
+        }
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::host::{Asker, InspectedHost, typed};
 use super::refusal::{ListedReason, RecoveryVerdict, Refusals};
 use super::shape::RecordShape;
 use refloat_base::BoxFuture;
-use refloat_quorum::HostSet;
+use refloat_quorum::{HostSet, WorkingQuorum};
 
 /// The var with the other names, addresses and IDs of a host. Every product takes it.
 pub const KNOWN_AS: &str = "known_as";
@@ -56,6 +56,11 @@ pub trait System: Sized + Sync + 'static {
         _read: &Self::Read,
     ) -> impl Future<Output = Vec<UntestedVersion>> + Send {
         std::future::ready(Vec::new())
+    }
+
+    /// The servers on which the cluster of a survey rests; `None` if it has no leader.
+    fn working_quorum(_cluster: &Self::Cluster) -> Option<WorkingQuorum> {
+        None
     }
 
     /// All reasons for which a way may be refused.
@@ -176,6 +181,7 @@ pub struct InspectionOutput {
     pub deferred: Refusals,
     pub needs: HostSet,
     pub untested: Vec<UntestedVersion>,
+    pub quorum: Option<WorkingQuorum>,
 }
 
 pub trait AnySystem: Sync {
@@ -274,8 +280,9 @@ async fn output<S: System>(request: &InspectionRequest<'_, S>) -> (InspectionOut
     let hosts = || request.hosts.iter().map(|(host, _)| host);
     let reachable = hosts().filter(|host| host.is_up()).map(|host| host.name).collect();
     let common = Common::new(&hosts().map(|host| host.name).collect(), &reachable, servers, targets, &refusals);
+    let quorum = S::working_quorum(&cluster);
     let outputs = json!(Outputs { own: cluster, common: Common { remarks, outlook, ..common } });
-    (InspectionOutput { outputs, refusals, deferred, needs, untested }, may_pass)
+    (InspectionOutput { outputs, refusals, deferred, needs, untested, quorum }, may_pass)
 }
 
 impl<S: System> AnySystem for S {

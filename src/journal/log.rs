@@ -181,9 +181,20 @@ impl RunLog {
         outputs: impl Into<UnitOutputs>,
         millis: u64,
     ) -> Result<Event, JournalError> {
-        let UnitOutputs { values: outputs, unknown, spellings, whole, untouched, private } = outputs.into();
-        let ended =
-            EventKind::UnitEnded { key, outcome, outputs, unknown, spellings, whole, untouched, private, millis };
+        let UnitOutputs { values: outputs, unknown, spellings, whole, untouched, private, fingerprint } =
+            outputs.into();
+        let ended = EventKind::UnitEnded {
+            key,
+            outcome,
+            outputs,
+            unknown,
+            spellings,
+            whole,
+            untouched,
+            private,
+            fingerprint,
+            millis,
+        };
         let mut events = self.record(vec![ended]).await?;
         Ok(events.remove(0))
     }

@@ -238,6 +238,7 @@ async fn an_illegal_event_is_not_written_and_half_a_batch_neither() {
         whole: false,
         untouched: false,
         private: Vec::new(),
+        fingerprint: None,
         millis: 0,
     };
     assert!(matches!(log.record(vec![never_started.clone()]).await, Err(JournalError::Illegal(_))));

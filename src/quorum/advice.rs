@@ -75,7 +75,27 @@ pub struct Advice {
 /// The names of the ways, mildest first.
 pub const WAYS: [&str; 8] = ["ask", "readdress", "start", "join", "replace", "remove", "force", "restore"];
 
+/// The servers on which a cluster with a leader rests.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WorkingQuorum {
+    pub servers: HostSet,
+    /// How many of them it needs.
+    pub needed: usize,
+}
+
+impl WorkingQuorum {
+    /// Those of these servers without which the cluster would stop; none if it can spare them all.
+    pub fn cannot_spare(&self, stopped: &[String]) -> HostSet {
+        self.servers.intersection(stopped).only_if(self.servers.without(stopped).len() < self.needed)
+    }
+}
+
 impl Advice {
+    pub fn working_quorum(&self) -> Option<WorkingQuorum> {
+        let servers = self.are.working.intersection(&self.are.voters);
+        self.leads.then_some(WorkingQuorum { servers, needed: self.majority })
+    }
+
     /// The servers that a cause is about.
     pub fn cause(&self, cause: impl CauseCode) -> &HostSet {
         static NONE: HostSet = HostSet::new();
@@ -244,4 +264,22 @@ pub struct SurveyRow {
 /// The words for what is lost with these servers.
 pub(super) fn warning(loses: &[String]) -> String {
     if loses.is_empty() { String::new() } else { format!("writes that only {} may have", loses.join(", ")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cluster_spares_only_what_its_majority_allows() {
+        let needed = |working: &str, stopped: &str| {
+            let quorum = WorkingQuorum { servers: HostSet::of(working.split(' ')), needed: 2 };
+            quorum.cannot_spare(&HostSet::of(stopped.split(' '))).join(" ")
+        };
+        let rows =
+            [("a b c", "c", ""), ("a b c", "b c", "b c"), ("b c", "c", "c"), ("b c", "a", ""), ("b c", "a c", "c")];
+        for (working, stopped, expected) in rows {
+            assert_eq!(needed(working, stopped), expected, "{working} without {stopped}");
+        }
+    }
 }

@@ -19,6 +19,7 @@ mod view;
 
 pub use advice::{
     Advice, CauseCode, FromSnapshot, LateFence, QuorumHealth, QuorumRefusal, QuorumWay, ServerGroups, SurveyRow, WAYS,
+    WorkingQuorum,
 };
 pub use host_set::HostSet;
 pub use promise::{DuePromises, due};

@@ -138,6 +138,7 @@ fn end(step: &str, host: &str, outcome: Outcome, millis: u64) -> EventKind {
         whole: false,
         untouched: false,
         private: Vec::new(),
+        fingerprint: None,
         millis,
     }
 }
@@ -399,6 +400,7 @@ fn a_batch_that_was_not_reached_and_items_that_were_not_are_not_started() {
             whole: false,
             untouched: false,
             private: Vec::new(),
+            fingerprint: None,
             millis: 1,
         },
     ];

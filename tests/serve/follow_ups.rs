@@ -67,6 +67,7 @@ fn a_failed_run_is_retried_skipped_and_undone() {
     assert_eq!(state(&server, &run), "failed");
     let runner = shown(&server, "ruth", &run);
     let reader = shown(&server, "chris", &run);
+    assert!(runner.contains("If you have mended that, use Run again"), "{runner}");
     for button in [">Retry<", r#"name="retry_failed""#, ">Skip the step…<", ">Undo…<", ">Run again<"] {
         assert!(runner.contains(button) && !reader.contains(button), "{button}: {runner}");
     }
@@ -99,14 +100,14 @@ fn a_failed_run_is_retried_skipped_and_undone() {
     state(&server, &server.start_run("ruth", "web/other"));
     assert!(shown(&server, "ruth", &run).contains("Undo…"));
 
-    // of runs that have ended well, a host keeps only the backups of the last
+    // and those of one that has ended well
     assert_eq!(exit(&server, &press(&server, &run, "resume", "skip=prove&reason=a+typo")), 0);
     team.write("web-1/config2", "old");
     state(&server, &server.start_run("ruth", "web/other"));
-    let html = shown(&server, "ruth", &run);
-    assert!(!html.contains("Undo…") && html.contains("no longer have the backups"), "{html}");
-    assert_eq!(exit(&server, &press(&server, &run, "undo", "")), 4);
-    assert!(shown(&server, "ruth", &run).contains("the host no longer has the backup"));
+    assert!(shown(&server, "ruth", &run).contains("Undo…"));
+    let undo = press(&server, &run, "undo", "");
+    answer(&server, &run, "undo");
+    assert_eq!((exit(&server, &undo), team.read("web-1/config")), (json!(0), "old".to_owned()));
 }
 
 /// Makes `web-2` unreachable while its home has the file `down`.
@@ -224,4 +225,15 @@ fn secrets_of_two_people_reach_only_the_host() {
     for secret in ["hunter2", "7310582946"] {
         assert!(!has(stored, secret) && !logs.contains(secret), "{secret}");
     }
+}
+
+#[test]
+fn step_that_was_held_up_cannot_be_skipped() {
+    let team = Team::new("");
+    let steps = "{ id: first, hosts: web-1, run: 'true', undo: none }, { id: later, hosts: web-1, run: no-such-program, undo: none }";
+    runbook(&team, "web/lacks", steps);
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/lacks");
+    assert_eq!(state(&server, &run), "refused");
+    assert!(!shown(&server, "ruth", &run).contains("Skip the step"));
 }

@@ -1,7 +1,7 @@
 //! Holds the executor to the rules of a run. From a seed, `story` makes a runbook with accidents, `stage` plays it on simulated
 //! hosts, and `judge` says whether what happened there keeps the rules.
 //!
-//! `mended` has the shortest story of each fault that was found, and `open` of those that are still there.
+//! `mended` has the shortest story of each fault that was found.
 
 mod campaign;
 mod judge;
@@ -13,7 +13,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use campaign::{Campaign, Trial, describe, shortest, try_story};
-use judge::Charge;
 use story::Story;
 
 const FIXED_SEEDS: u64 = 100;
@@ -29,16 +28,6 @@ fn stories_in(folder: &str) -> impl Iterator<Item = PathBuf> {
     entries.map(|entry| entry.expect("a file").path())
 }
 
-/// The charges of the known faults. Each must still show.
-fn open_charges() -> Vec<Charge> {
-    let charge = |file: PathBuf| match try_story(&read_story(&file)) {
-        Trial::Broken(violation, _) => violation.charge,
-        Trial::Invalid(why) => panic!("{}: {why}", file.display()),
-        Trial::Kept(_) => panic!("{} keeps the rules now: move it to `mended`", file.display()),
-    };
-    stories_in("open").map(charge).collect()
-}
-
 fn assert_keeps_the_rules(file: &Path) {
     let story = read_story(file);
     match try_story(&story) {
@@ -48,12 +37,10 @@ fn assert_keeps_the_rules(file: &Path) {
     }
 }
 
-/// Shrinks the first story of each charge that is not known, and saves it for a replay.
-fn assert_nothing_new(campaign: &Campaign) {
-    let open = open_charges();
-    let new: Vec<(&Charge, &Vec<u64>)> = campaign.found.iter().filter(|(charge, _)| !open.contains(charge)).collect();
-    for (charge, seeds) in &new {
-        let story = shortest(&story::generate(seeds[0]), **charge);
+/// Shrinks the first story of each charge, and saves it for a replay.
+fn assert_no_rule_is_broken(campaign: &Campaign) {
+    for (charge, seeds) in &campaign.found {
+        let story = shortest(&story::generate(seeds[0]), *charge);
         if let Trial::Broken(violation, history) = try_story(&story) {
             println!("\nSeed {}, {}", seeds[0], describe(&story, &violation, &history));
         }
@@ -62,16 +49,16 @@ fn assert_nothing_new(campaign: &Campaign) {
         fs::write(&file, format!("# {charge}\n{text}")).expect("a file");
         println!("To play it again: make simulate STORY={}", file.display());
     }
-    assert!(new.is_empty(), "rules are broken in {} new ways", new.len());
+    assert!(campaign.found.is_empty(), "rules are broken in {} ways", campaign.found.len());
 }
 
 #[test]
-fn fixed_seeds_break_no_rule_in_a_new_way() {
+fn fixed_seeds_break_no_rule() {
     let campaign = Campaign::run(0..FIXED_SEEDS, 1, |_| ());
     println!("{campaign}");
     assert!(campaign.played > FIXED_SEEDS * 9 / 10, "`validate` refuses too many of the runbooks");
     assert_eq!(campaign.rules.len(), 12, "a rule has had no case to decide");
-    assert_nothing_new(&campaign);
+    assert_no_rule_is_broken(&campaign);
 }
 
 #[test]
@@ -99,5 +86,5 @@ fn search() {
         }
     });
     println!("{campaign}");
-    assert_nothing_new(&campaign);
+    assert_no_rule_is_broken(&campaign);
 }

@@ -30,7 +30,7 @@ async fn suite(tier_name: &str, shell: &str) {
     copies(shell).await;
 }
 
-/// What a run has kept of what was there before outlives it, until another one has acted there and is over.
+/// What a run has kept of what was there before outlives it, until another one ends there a week later.
 async fn copies(shell: &str) {
     let home = tempfile::tempdir().expect("a folder");
     let shell = format!("/usr/bin/env HOME={} {shell}", home.path().display());
@@ -68,10 +68,19 @@ async fn copies(shell: &str) {
     assert_eq!(looks.lock(&ticket).await.expect("an answer"), LockResult::Taken);
     assert!(looks.finish(ClaimCleanup::Leave).await);
     assert_eq!(left(), ["kept", "over"]);
+    let age = |run: &str, hours: u64| {
+        let mark = std::fs::File::open(home.path().join(".refloat").join(run).join("over")).expect("a file");
+        mark.set_modified(std::time::SystemTime::now() - std::time::Duration::from_hours(hours)).expect("its owner");
+    };
+    age("copiesone", 7 * 24 - 1);
     acts("copiestwo", "echo was >\"$refloat_kept\"").await;
+    assert_eq!(left(), ["kept", "kept", "over", "over"]);
+    age("copiesone", 7 * 24 + 1);
+    acts("copiesthree", "true").await;
     assert_eq!(left(), ["kept", "over"]);
     assert!(!home.path().join(".refloat/copiesone").exists());
-    acts("copiesthree", "true").await;
+    age("copiestwo", 7 * 24 + 1);
+    acts("copiesfour", "true").await;
     assert!(!home.path().join(".refloat").exists(), "{:?}", left());
 }
 

@@ -1,17 +1,13 @@
 //! Derives from the journal which actions an idle run allows: resume, skip, mark, undo and duty. Pure.
 
-use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::decide::changes::{changes, has_to_retry};
-use crate::locks::hosts::claims;
 use crate::undo::{can_be_undone, undoable_hosts};
-use refloat_base::clock::Timestamp;
 use refloat_event::{RunState, StepOutcome, StepStage, UnitPhase, UnitState, Verdict};
 use refloat_plan::Plan;
 use refloat_runbook::{Step, StepBody};
-use refloat_transport::ClaimCleanup;
 
 /// The actions that a run allows now, according to the journal. The state of the hosts may still prevent them.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
@@ -28,9 +24,6 @@ pub struct RunOptions {
     pub no_undo: Option<String>,
     /// Whether duties are open, or the proof after them has to be repeated.
     pub duties: bool,
-    /// If the undo needs backups on every host: the hosts that still have them, with the time of their last change.
-    #[serde(skip)]
-    backups: IndexMap<String, Timestamp>,
 }
 
 /// The mode of a resume.
@@ -98,47 +91,12 @@ impl RunOptions {
             self.no_undo = Some("the run is past its point of no return".to_owned());
             return;
         }
-        if hosts.keys().any(|host| state.has_discarded(host)) {
+        if hosts.iter().any(|host| state.has_discarded(host)) {
             self.no_undo = Some("its backups were discarded".to_owned());
             return;
         }
         self.undo = !hosts.is_empty() || state.was_undone();
-        if cleanup(state) == Some(ClaimCleanup::Leave) && hosts.values().all(|needs_backup| *needs_backup) {
-            self.backups = last_changes(state).into_iter().filter(|(host, _)| hosts.contains_key(host)).collect();
-        }
     }
-
-    /// Returns the time after which other runs may have removed the backups that an undo needs; `None` if they cannot have.
-    pub fn backups_since(&self) -> Option<Timestamp> {
-        self.backups.values().min().copied()
-    }
-
-    /// Accounts for another run on the same inventory: a host keeps only the backups of the last run that changed it.
-    pub fn consider(&mut self, other: &RunState) {
-        if self.backups.is_empty()
-            || !(matches!(cleanup(other), Some(ClaimCleanup::Leave | ClaimCleanup::Hold)) || other.was_undone())
-        {
-            return;
-        }
-        let theirs = last_changes(other);
-        self.backups.retain(|host, ours| theirs.get(host).is_none_or(|theirs| *theirs <= *ours));
-        if self.backups.is_empty() {
-            self.undo = false;
-            self.no_undo = Some("a later run has changed its hosts, and they no longer have the backups".to_owned());
-        }
-    }
-}
-
-/// The run's cleanup on its hosts, if it has ended.
-fn cleanup(state: &RunState) -> Option<ClaimCleanup> {
-    state.closed().map(|(_, closed)| claims(state, closed.verdict, true))
-}
-
-fn last_changes(state: &RunState) -> IndexMap<String, Timestamp> {
-    let acts =
-        |unit: &UnitState| state.step(&unit.start.unit.step, UnitPhase::Apply).is_some_and(|step| !step.gathers());
-    let units = state.units().filter(|unit| acts(unit) && unit.is_change());
-    units.map(|unit| (unit.start.unit.host().to_owned(), unit.started)).collect()
 }
 
 fn outcome<'a>(state: &'a RunState, step: &str) -> Option<&'a StepOutcome> {
@@ -163,13 +121,25 @@ fn skippable(plan: &Plan, state: &RunState) -> Vec<FailedStep> {
         let has_gate = inside.iter().any(|inner| matches!(inner.body, StepBody::Gate(_)));
         let is_open = state.open_units().any(|unit| unit.start.unit.step == step.path);
         let is_innermost = is_bad(step) && !inside.iter().any(|inner| inner.path != step.path && is_bad(inner));
-        is_innermost && !has_gate && !is_open && (has_changed || matches!(step.body, StepBody::Action(_)))
+        is_innermost
+            && !was_held_up(state, step)
+            && !has_gate
+            && !is_open
+            && (has_changed || matches!(step.body, StepBody::Action(_)))
     };
     let failed = |step: &Step| FailedStep {
         step: step.path.clone(),
         guard: !step.and_inside().into_iter().any(Step::changes_hosts),
     };
     plan.runbook.all_steps().into_iter().filter(can_skip).map(failed).collect()
+}
+
+/// Whether a change was refused before it began, as by a lock. It has not failed, and a skip would end the run without it.
+fn was_held_up(state: &RunState, step: &Step) -> bool {
+    let last = state.step(&step.path, UnitPhase::Apply).and_then(|known| known.openings.last());
+    matches!(step.body, StepBody::Action(_))
+        && matches!(outcome(state, &step.path), Some(StepOutcome::Refused { .. }))
+        && last.is_none_or(|opening| opening.units.is_empty())
 }
 
 /// Whether a step is a pending, conditional gate with approvers. Skipping another step could change the condition and bypass it.

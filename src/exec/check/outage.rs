@@ -162,6 +162,7 @@ impl Check<'_> {
                 of.needs.contains(&NeedKind::Program((*path).to_owned()))
                     || !of.varies && !self.is_probed(of, path, false)
             }
+            Some(MissingResource::SafeFolder) => !of.varies,
             Some(MissingResource::Other | MissingResource::Elsewhere) => {
                 let is_probed = makes.needs.iter().chain(&makes.thing).any(|path| self.is_probed(of, path, false));
                 of.is_own() && !of.varies && makes.removes.is_none() && !is_probed

@@ -45,3 +45,17 @@ impl RoundEnds {
         std::iter::successors(Some(CurrentItems::first_round(step, hosts)), next).collect()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_round_that_ends_anew_drops_the_later_ones() {
+        let mut rounds = RoundEnds::default();
+        for (index, end) in [(0, RoundEnd::Again), (1, RoundEnd::Spent), (0, RoundEnd::Done)] {
+            rounds.add(index, "a", end);
+        }
+        assert_eq!([rounds.end(0, "a"), rounds.end(1, "a"), rounds.end(0, "b")], [Some(RoundEnd::Done), None, None]);
+    }
+}

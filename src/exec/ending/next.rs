@@ -37,6 +37,9 @@ impl Run {
                 _ => None,
             };
             commands.extend(when.map(|when| format!("{when}: {resume}{retry}")));
+            if !commands.is_empty() && stop.reason.code == Some(ReasonCode::BadExpression) {
+                commands.push("if you mend the runbook, start a new run: a resume keeps it as it was".to_owned());
+            }
             if !commands.is_empty() && stop.kind == StopKind::Failed && self.can_skip(at, &state, path) {
                 commands.push(format!("if that step is not needed: {resume} --skip {path}"));
             }

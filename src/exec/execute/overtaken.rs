@@ -34,7 +34,7 @@ impl Run {
             "Going on keeps the steps that are done, whatever that run has made of them, and does the rest. Go on?"
                 .to_owned(),
         );
-        let values = serde_json::json!([self.log.run(), Vec::from_iter(hosts.keys())]);
+        let values = serde_json::json!([self.log.run(), hosts.keys().collect::<Vec<_>>()]);
         let question = OperatorQuestion {
             step: step.path.clone(),
             kind: QuestionKind::Recheck,

@@ -46,15 +46,23 @@ fn stands(state: &RunState, stop: &Step, starts: &[&Step], host: &str) -> bool {
 impl Guards<'_> {
     /// Refuses a change on these hosts if a service runs there that must stay stopped.
     pub(crate) async fn require_stopped(&self, at: &WalkPosition, step: &Step, hosts: &[&str]) -> Result<(), Halt> {
+        let stops = self.standing_stops(step, hosts);
+        join_all(stops.into_iter().map(|(stop, host)| self.require_stopped_on(at, stop, host)))
+            .await
+            .into_iter()
+            .collect()
+    }
+
+    /// The stops that guard a step, each with a host on which the run has not started the service since.
+    pub(crate) fn standing_stops<'h>(&self, step: &Step, hosts: &[&'h str]) -> Vec<(&Step, &'h str)> {
         let all = self.plan.runbook.all_steps();
-        let mut looks = Vec::new();
-        for stop in all.iter().take_while(|other| other.path != step.path).filter(|stop| guards(stop, step)) {
+        let mut stops = Vec::new();
+        for &stop in all.iter().take_while(|other| other.path != step.path).filter(|stop| guards(stop, step)) {
             let starts: Vec<&Step> = all.iter().copied().filter(|other| restarts(other, stop)).collect();
-            for host in hosts.iter().filter(|host| self.log.with_state(|state| stands(state, stop, &starts, host))) {
-                looks.push(self.require_stopped_on(at, stop, host));
-            }
+            let hosts = hosts.iter().filter(|host| self.log.with_state(|state| stands(state, stop, &starts, host)));
+            stops.extend(hosts.map(|host| (stop, *host)));
         }
-        join_all(looks).await.into_iter().collect()
+        stops
     }
 
     /// Asks the service manager, and the stop's `verify` for a process that was started by hand.

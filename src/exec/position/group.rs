@@ -110,3 +110,42 @@ impl FailureTally {
         format!("{failed} {hosts} failed, tolerated {allowed}: {}", why.join("; "))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn amount() -> impl Strategy<Value = HostAmount> {
+        prop_oneof![(1..12u32).prop_map(HostAmount::Number), (1..=100u8).prop_map(HostAmount::Percent)]
+    }
+
+    proptest! {
+        /// Compares the tally with a plain count of distinct failed hosts.
+        #[test]
+        fn so_many_may_fail(amount in amount(), all in 0..20usize, failures in prop::collection::vec(prop::collection::vec(0..20u8, 0..4), 0..8)) {
+            let mut tally = FailureTally::new(Some(amount), all);
+            let allowed = match amount {
+                HostAmount::Number(n) => n as usize,
+                HostAmount::Percent(share) => (1..=all).filter(|n| n * 100 <= all * usize::from(share)).count(),
+            };
+            let mut seen = std::collections::BTreeSet::new();
+            for failure in failures {
+                let hosts: Vec<String> = failure.iter().map(ToString::to_string).collect();
+                seen.extend(failure);
+                prop_assert_eq!(tally.bears(&hosts), seen.len() <= allowed);
+                tally.fail(&hosts, "why");
+                prop_assert_eq!(tally.is_exceeded(), seen.len() > allowed);
+            }
+        }
+    }
+
+    #[test]
+    fn without_a_word_none_may_fail() {
+        let mut tally = FailureTally::new(None, 12);
+        assert!(tally.bears(&[]) && !tally.bears(&["a".to_owned()]));
+        tally.fail(&["a".to_owned()], "a: exit 1");
+        assert_eq!(tally.words(), "1 host failed, tolerated 0: a: exit 1");
+    }
+}

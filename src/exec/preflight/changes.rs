@@ -86,6 +86,7 @@ impl PredictedChanges {
                 | MissingResource::Path(_)
                 | MissingResource::Service
                 | MissingResource::User
+                | MissingResource::SafeFolder
                 | MissingResource::Other
         );
         self.able(host, missing)

@@ -2,6 +2,7 @@
 
 use indexmap::IndexMap;
 
+use crate::decide::memory::last_units;
 use crate::guards::fleet::StepFleet;
 use crate::guards::not_shown;
 use crate::position::WalkPosition;
@@ -12,13 +13,14 @@ use crate::units::millis_since;
 use crate::{evidence, outputs};
 use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::guard;
+use refloat_action::inspect::revealed;
 use refloat_action::probe::{NoAnswerReason, Probe, ProbeError, ProbeResult};
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_base::task::join_all;
 use refloat_base::words::clip;
-use refloat_event::{Outcome, UnitOutputs, UnitStart};
-use refloat_runbook::{ONLY_ENTRY, Step};
+use refloat_event::{Outcome, UnitOutputs, UnitStart, UnitState};
+use refloat_runbook::{ONLY_ENTRY, Step, StepBody};
 use refloat_template::Value;
 use refloat_transport::LinkError;
 
@@ -75,7 +77,8 @@ impl Run {
             };
             let private = probes.keys().zip(&readings).filter(|(_, reading)| reading.is_private);
             let private = private.map(|(name, _)| name.clone()).collect();
-            self.log.end(key, outcome, UnitOutputs { private, ..outputs }, millis).await?;
+            let fingerprint = found.as_ref().ok().filter(|_| step.sensitive).map(|values| self.fingerprint(values));
+            self.log.end(key, outcome, UnitOutputs { private, fingerprint, ..outputs }, millis).await?;
             Ok::<_, Halt>((found, readings))
         }))
         .await;
@@ -113,6 +116,35 @@ impl Run {
         let Some(why) = Reason::join(failed) else { return Ok(()) };
         let kind = if lost { StopKind::Unreachable } else { StopKind::Failed };
         Err(RunStop::of(kind, why).on(on).into())
+    }
+
+    /// Reads a finished sensitive `gather` again. Values that have changed since, perhaps by this run, stay unknown.
+    pub(crate) async fn gather_secrets_again(&self, at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
+        let StepBody::Gather(probes) = &step.body else { return Ok(()) };
+        let hosts = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
+        let earlier = |unit: &UnitState| {
+            let of = &unit.start.unit;
+            let placement = Placement { subject: of.host().to_owned(), executor: of.on.clone()? };
+            Some((placement, unit.end.as_ref()?.fingerprint.clone()?))
+        };
+        let earlier: Vec<(Placement, String)> =
+            self.log.with_state(|state| last_units(state, at, step, &hosts).into_iter().filter_map(earlier).collect());
+        let _secret = self.log.conceal();
+        let surface = &self.guards().surface(at, step);
+        let reads = earlier.iter().map(|(placement, fingerprint)| async move {
+            let readings = join_all(probes.iter().map(|(name, probe)| surface.read(name, probe, placement))).await;
+            let found = surface.values(probes, &readings, &placement.subject).ok();
+            for (name, value) in found.filter(|values| self.fingerprint(values) == *fingerprint).into_iter().flatten() {
+                outputs::found(self.redactor(), at, step, &placement.subject, &name, value);
+            }
+        });
+        self.cancel.unless_stopped(join_all(reads)).await.map(drop)
+    }
+
+    /// Tells the values of this run from others. It is so short that very many guesses would fit it.
+    fn fingerprint(&self, values: &Values) -> String {
+        let values: serde_json::Value = values.values().map(revealed).collect();
+        Digest::of_parts([self.log.run().as_str(), &values.to_string()]).short()[..4].to_owned()
     }
 }
 

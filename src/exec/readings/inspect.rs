@@ -18,6 +18,7 @@ use refloat_inspect::system::{InspectionContext, InspectionInput, InspectionOutp
 use refloat_inventory::Group;
 use refloat_journal::JournalError;
 use refloat_plan::HostValues;
+use refloat_quorum::WorkingQuorum;
 use refloat_runbook::Step;
 use refloat_template::{EvalError, Scope as _, ScopeBase, Value};
 use refloat_transport::LinkError;
@@ -31,6 +32,7 @@ const MOST_SERVERS: usize = 32;
 pub(crate) struct InspectionArguments {
     /// The hosts, each with its vars.
     pub(crate) hosts: IndexMap<String, Json>,
+    way: Option<String>,
     params: Json,
     before: Json,
     context: InspectionContext,
@@ -43,6 +45,7 @@ pub(crate) struct InspectionOutcome {
     pub(crate) evidence: Vec<(String, Json)>,
     /// Whether a question went unanswered for want of a password.
     pub(crate) lacks_password: bool,
+    pub(crate) quorum: Option<WorkingQuorum>,
 }
 
 fn known(value: &Value) -> Result<Json, EvalError> {
@@ -96,7 +99,12 @@ impl InspectionArguments {
             copies: inspect.copies,
             ..InspectionContext::default()
         };
-        Ok(Self { hosts, params: params.into(), before, context })
+        Ok(Self { hosts, way: inspect.way.clone(), params: params.into(), before, context })
+    }
+
+    /// The same servers, to be read as a diagnosis does.
+    pub(crate) fn for_survey(self) -> Self {
+        Self { way: None, ..self }
     }
 }
 
@@ -149,7 +157,7 @@ impl Run {
         let fleet = self.guards().surface(at, step);
         let mut all = Vec::new();
         let others = self.left_out(at, &given.hosts).await;
-        let is_check = inspect.way.is_some() && !self.driver.changes_hosts();
+        let is_check = given.way.is_some() && !self.driver.changes_hosts();
         let context = InspectionContext { others, is_check, ..given.context };
         for (name, vars) in given.hosts {
             let login =
@@ -180,13 +188,13 @@ impl Run {
         let input = InspectionInput {
             hosts: join_all(hosts).await,
             controller: Some(&controller),
-            way: inspect.way.as_deref(),
+            way: given.way.as_deref(),
             params: given.params,
             before: given.before,
             context,
         };
         let found = self.cancel.unless_stopped(inspect.system.inspect(input)).await?;
-        let InspectionOutput { outputs, needs, untested, .. } = found.map_err(|why| {
+        let InspectionOutput { outputs, needs, untested, quorum, .. } = found.map_err(|why| {
             RunStop::bad_expression(format!("`inspect` cannot use a param, a var or an earlier output: {why}"))
         })?;
         let mut evidence = Vec::new();
@@ -220,6 +228,6 @@ impl Run {
             .map(|name| (name.to_owned(), Value::from_json(&outputs[name])))
             .collect();
         let outcome = ControllerOutcome { summary, outputs, untested, ..ControllerOutcome::default() };
-        Ok(InspectionOutcome { outcome, evidence, lacks_password })
+        Ok(InspectionOutcome { outcome, evidence, lacks_password, quorum })
     }
 }

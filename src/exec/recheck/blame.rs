@@ -5,6 +5,7 @@ use std::sync::OnceLock;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::position::WalkPosition;
+use refloat_action::PreparedAction;
 use refloat_action::check::{EffectReach, HostEffects};
 use refloat_action::fleet::Placement;
 use refloat_action::probe::{Probe, ProbeKind};
@@ -152,16 +153,18 @@ impl<'a> Recheck<'a> {
     }
 
     fn makes<'c>(&self, change: &'c Change<'_>) -> &'c HostEffects {
-        change.makes.get_or_init(|| self.render(change))
+        change.makes.get_or_init(|| self.render(change).map(|ready| ready.makes()).unwrap_or_default())
     }
 
-    fn render(&self, change: &Change<'_>) -> HostEffects {
-        let (StepBody::Action(action), Some(placement)) = (&change.step.body, &change.placement) else {
-            return HostEffects::default();
-        };
+    fn render(&self, change: &Change<'_>) -> Option<Box<dyn PreparedAction>> {
+        let (StepBody::Action(action), Some(placement)) = (&change.step.body, &change.placement) else { return None };
         let at = self.run.progress.loops.place_of(self.at, change.step, change.item);
-        let ready = at.prepare(&**action, change.step, [placement]).ok().and_then(|mut all| all.pop());
-        ready.map(|ready| ready.makes()).unwrap_or_default()
+        at.prepare(&**action, change.step, [placement]).ok()?.pop()
+    }
+
+    fn is_named(&self, change: &Change<'_>, path: &str) -> bool {
+        let name = path.rsplit('/').next().unwrap_or(path);
+        self.render(change).is_some_and(|ready| ready.body().contains(name))
     }
 
     /// Whether a change does more than write files: it may stop a server, or take its data away.
@@ -187,6 +190,17 @@ impl<'a> Recheck<'a> {
         let blame = |change: &Change<'_>| match subject
             .blame(self.makes(change), host.is_some_and(|name| change.is_on(name)))
         {
+            // a wrong guess would lose an entry of the file, so a command explains its change only if it names it
+            Blame::Unclear
+                if let Subject::Path(path) = &subject
+                    && self.rewritten.contains(path) =>
+            {
+                if self.is_named(change, path) {
+                    Blame::Own
+                } else {
+                    Blame::Others
+                }
+            }
             // work on a host ends the stage that was read there, as far as nothing can be lost by that
             Blame::Unclear if !self.is_strict() && host.is_none_or(|name| change.is_on(name)) => Blame::Own,
             blame => blame,

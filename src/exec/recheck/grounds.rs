@@ -118,7 +118,7 @@ fn has_passed(opening: &StepOpening) -> bool {
 }
 
 /// The texts of a ground whose values come from earlier steps. A guard with a probe compares with the recorded ones.
-fn texts_of<'a>(step: &'a Step, kind: GroundKind<'a>) -> Vec<&'a dyn AnyText> {
+pub(super) fn texts_of<'a>(step: &'a Step, kind: GroundKind<'a>) -> Vec<&'a dyn AnyText> {
     let mut texts: Vec<&dyn AnyText> = Vec::new();
     let mut expressions = Vec::new();
     match kind {
@@ -240,7 +240,7 @@ impl<'a> Recheck<'a> {
                 !seen.contains(&Some(host)) && !seen.contains(&None) || is_current && self.hosts.contains(host)
             };
             let mut hosts = opening.hosts.clone();
-            hosts.retain(|host| !has_left(host) && !(matches!(kind, GroundKind::Result) && has_no_result(host)));
+            hosts.retain(|host| !(has_left(host) || matches!(kind, GroundKind::Result) && has_no_result(host)));
             Some((hosts, opening.pass.clone()))
         })?;
         let mut texts = texts_of(step, kind);
@@ -263,8 +263,7 @@ impl<'a> Recheck<'a> {
         let step = self.step;
         let mut read = HashSet::new();
         for (_, later) in self.coming_steps() {
-            let picks: Vec<&str> =
-                self.book_of(later).picks().into_iter().map(|(_, pick)| pick.name.value.as_str()).collect();
+            let picks: Vec<&str> = self.book_of(later).picks().map(|(_, pick)| pick.name.value.as_str()).collect();
             read.extend(
                 self.sources(later, &texts_of(later, GroundKind::Coming), &picks).into_iter().map(|it| &it.path),
             );
@@ -277,7 +276,8 @@ impl<'a> Recheck<'a> {
             reading.inspection().is_some() && changes.iter().any(|change| !self.is_strict() || self.disturbs(change))
         };
         let readings = sources.iter().copied().filter(|source| is_repeatable(source) && !is_outrun(source));
-        let aged = self.aged_readings(step, readings.collect());
+        let (rewritten, others): (Vec<_>, Vec<_>) = readings.partition(|reading| self.is_rewritten(reading));
+        let aged = [rewritten, self.aged_readings(step, others)].concat();
         let kind = GroundKind::Coming;
         let pass = self.at.pass.clone();
         (!sources.is_empty()).then(|| Ground {
@@ -304,7 +304,7 @@ impl<'a> Recheck<'a> {
     }
 
     /// The steps whose outputs some texts of a step read, in order. A `use` is among them if it passes such a value on.
-    fn sources(&self, step: &'a Step, texts: &[&'a dyn AnyText], picked: &[&str]) -> Vec<&'a Step> {
+    pub(super) fn sources(&self, step: &'a Step, texts: &[&'a dyn AnyText], picked: &[&str]) -> Vec<&'a Step> {
         let own = self.book_of(step).sources(texts, picked);
         let Some((user, uses, _)) = self.user_of(step) else { return own };
         let mut passed: Vec<&dyn AnyText> = Vec::new();

@@ -123,6 +123,31 @@ impl<'a> Recheck<'a> {
         Ok(())
     }
 
+    /// Judges each `require` before the step, once for all steps of its pass. Returns those that fail, with words for a person.
+    pub(super) async fn describe_broken_guards(&self) -> Result<Vec<(String, String)>, Halt> {
+        let gaps = &self.run.progress.gaps;
+        let name = |ground: &Ground<'_>| serde_json::json!([ground.step.path, ground.pass]).to_string();
+        let mut grounds = self.grounds();
+        grounds.retain(|ground| {
+            matches!(ground.step.body, StepBody::Judge(JudgeKind::Require, _))
+                && self.has_aged(ground)
+                && !gaps.is_settled(&name(ground))
+        });
+        gaps.settle(grounds.iter().map(name));
+        gaps.forget_readings();
+        self.read_again(&grounds).await?;
+        let mut broken = Vec::new();
+        for ground in &grounds {
+            let texts = self.judge_guards(ground).await?.into_iter().filter_map(|finding| match finding {
+                Finding::Broken(_, judgement) => Some(self.both_readings(ground, &judgement, &[])),
+                Finding::Doubt(doubt) => Some(doubt.text),
+                _ => None,
+            });
+            broken.extend(texts.take(1).map(|text| (ground.step.path.clone(), text)));
+        }
+        Ok(broken)
+    }
+
     /// Judges some guards of a ground, for each of its items.
     async fn judge_each(
         &self,

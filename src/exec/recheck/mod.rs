@@ -17,6 +17,7 @@ mod grounds;
 mod guards;
 mod news;
 mod readings;
+mod rewrites;
 mod symptom;
 mod verdict;
 
@@ -43,6 +44,10 @@ struct Recheck<'a> {
     unstarted: &'a [UnitKey],
     /// All steps of the run, in order.
     all: Vec<&'a Step>,
+    /// Whether the step is about to be undone.
+    is_undo: bool,
+    /// The files that the step writes with values that were read from them.
+    rewritten: &'a [String],
 }
 
 impl Run {
@@ -58,11 +63,19 @@ impl Run {
         let is_cleanup =
             || is_hook(&step.path) || self.plan.runbook.around(step).iter().any(|group| is_in_always(group, step));
         // a duty asks its own guards
-        if gaps.count() == 0 || at.late || at.redo.copies.is_some() || is_cleanup() {
+        if gaps.count() == 0 && !step.writes_files() || at.late || at.redo.copies.is_some() || is_cleanup() {
+            return Ok(());
+        }
+        let look = Recheck { hosts, unstarted, ..Recheck::new(self, at, step) };
+        let rewritten = look.find_rewritten();
+        let look = Recheck { rewritten: &rewritten, ..look };
+        if gaps.count() == 0 && look.rewritten.is_empty() {
             return Ok(());
         }
         let _turn = self.progress.rechecking.lock().await;
-        let look = Recheck { run: self, at, step, hosts, unstarted, all: self.plan.runbook.all_steps() };
+        if !look.rewritten.is_empty() {
+            gaps.forget_readings();
+        }
         // a question and a second backup are gaps too
         loop {
             let seen = gaps.count();
@@ -97,8 +110,12 @@ impl Run {
         if at.late || self.operator.is_simulated() {
             return Ok(());
         }
-        let all = self.plan.runbook.all_steps();
-        Recheck { run: self, at, step: gate, hosts: &[], unstarted: &[], all }.settle_own_changes().await
+        Recheck::new(self, at, gate).settle_own_changes().await
+    }
+
+    /// Describes the guards before a step that is about to be undone, if they no longer hold.
+    pub(crate) async fn broken_guards(&self, at: &WalkPosition, step: &Step) -> Result<Vec<(String, String)>, Halt> {
+        Recheck { is_undo: true, ..Recheck::new(self, at, step) }.describe_broken_guards().await
     }
 
     /// Whether a group has made a change that stands, on the way to this place.
@@ -108,6 +125,11 @@ impl Run {
 }
 
 impl<'a> Recheck<'a> {
+    fn new(run: &'a Run, at: &'a WalkPosition, step: &'a Step) -> Self {
+        let all = run.plan.runbook.all_steps();
+        Self { run, at, step, hosts: &[], unstarted: &[], all, is_undo: false, rewritten: &[] }
+    }
+
     async fn judge(&self, ground: &Ground<'a>, all: &[Ground<'a>]) -> Result<Vec<Finding<'a>>, Halt> {
         Ok(match ground.kind {
             GroundKind::Guards | GroundKind::Result if self.awaits_copy(ground, all) => Vec::new(),
@@ -123,7 +145,7 @@ impl<'a> Recheck<'a> {
     /// Whether a destructive run has a change ahead that cannot be undone. Then it takes no doubt for its own doing.
     fn is_strict(&self) -> bool {
         let book = &self.run.plan.runbook;
-        book.risk.value == RiskLevel::Destructive && book.has_irreversible_from(self.step)
+        !self.is_undo && book.risk.value == RiskLevel::Destructive && book.has_irreversible_from(self.step)
     }
 
     /// The place of a step in the order of the run.

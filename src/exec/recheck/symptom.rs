@@ -105,7 +105,7 @@ impl Run {
     /// Asks each symptom once. Returns one for each outage that is not seen to be over.
     async fn open_outages<'a>(&'a self, at: &'a WalkPosition) -> Vec<Asked<'a>> {
         let all = self.plan.runbook.all_steps();
-        let look = |step| Recheck { run: self, at, step, hosts: &[], unstarted: &[], all: all.clone() };
+        let look = |step| Recheck::new(self, at, step);
         let mut looks: Vec<_> = all.iter().copied().filter(|step| step.is_symptom()).map(look).collect();
         looks.retain(|look| look.book_of(look.step).must_clear(look.step) && !look.guards().is_empty());
         let mut questions = Vec::new();

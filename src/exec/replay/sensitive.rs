@@ -30,7 +30,13 @@ impl Run {
     pub(crate) async fn ask_for_secrets(&self, at: &WalkPosition, steps: &[&Step]) -> Result<(), HaltedStep> {
         let is_reader = |step: &Step| steps.iter().any(|reader| is_within(&step.path, &reader.path));
         for source in self.plan.runbook.all_steps() {
-            if !is_reader(source) && self.is_read(at, source, &is_reader) {
+            if is_reader(source) || !self.is_read(at, source, &is_reader) {
+                continue;
+            }
+            if matches!(source.body, StepBody::Gather(_)) {
+                let read = self.gather_secrets_again(&at.later_at(source), source).await;
+                read.map_err(|stop| (source.path.clone(), stop.into()))?;
+            } else {
                 let again = RedoWork { steps: [source.path.clone()].into(), ..RedoWork::default() };
                 self.driver.walk_again(self, &at.later_at(source).doing_again(again), source).await?;
             }
@@ -81,7 +87,9 @@ impl Run {
     pub(crate) fn is_read(&self, at: &WalkPosition, source: &Step, wanted: &(dyn Fn(&Step) -> bool + Sync)) -> bool {
         let gives = matches!(
             source.body,
-            StepBody::Controller(_) | StepBody::Gate(Gate { wants: GateInput::Answer { .. }, .. })
+            StepBody::Controller(_)
+                | StepBody::Gather(_)
+                | StepBody::Gate(Gate { wants: GateInput::Answer { .. }, .. })
         );
         if !(source.sensitive && gives) {
             return false;

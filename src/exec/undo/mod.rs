@@ -28,7 +28,7 @@ use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
 use refloat_base::task::join_all;
-use refloat_event::{EventKind, Outcome, RunState, StepOutcome, Unit, UnitPhase, UnitStart, UnitState};
+use refloat_event::{EventKind, RunState, StepOutcome, Unit, UnitPhase, UnitStart, UnitState};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
 use refloat_runbook::{RiskLevel, Step, StepBody, UndoEntry, UndoStrategy};
@@ -39,25 +39,19 @@ use order::{UndoBatch, named, undone, unwind};
 /// Hosts whose changes cannot be undone, with the reasons.
 pub(crate) type Left = IndexMap<String, String>;
 
-/// The hosts on which an undo would change something, and whether it needs the run's backups there.
-pub(crate) fn undoable_hosts(plan: &Plan, state: &RunState) -> IndexMap<String, bool> {
+/// The hosts on which an undo would change something.
+pub(crate) fn undoable_hosts(plan: &Plan, state: &RunState) -> IndexSet<String> {
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
-    let changed = |key: &UnitKey| {
-        state.unit(key).and_then(|unit| unit.end.as_ref()).is_some_and(|end| end.outcome == Outcome::Changed)
-    };
-    let mut hosts = IndexMap::new();
+    let mut hosts = IndexSet::new();
     let mut left = Vec::new();
     for back in unwind(state, &steps, None).iter().filter(|back| !matches!(back.step.undo, UndoStrategy::None)) {
-        let is_auto = back.step.undo.has_auto();
-        for (placement, keys) in &back.placements {
-            *hosts.entry(placement.subject.clone()).or_insert(false) |= is_auto && keys.iter().any(changed);
-        }
+        hosts.extend(back.hosts().into_iter().map(str::to_owned));
         // a host on which one step cannot be undone is left as it is
-        if is_auto && !matches!(&back.step.body, StepBody::Action(action) if action.undoes_itself()) {
+        if back.step.undo.has_auto() && !matches!(&back.step.body, StepBody::Action(action) if action.undoes_itself()) {
             left.extend(back.hosts().into_iter().map(str::to_owned));
         }
     }
-    hosts.retain(|host, _| !left.contains(host));
+    hosts.retain(|host| !left.contains(host));
     hosts
 }
 
@@ -209,7 +203,7 @@ impl Undoer<'_> {
     pub(crate) async fn would_work(&self, at: &WalkPosition) -> bool {
         let state = self.log.state();
         let steps = self.plan.runbook.steps.iter().collect::<Vec<_>>();
-        undoable_hosts(self.plan, &state).keys().any(|host| !self.bare.lock().contains(host))
+        undoable_hosts(self.plan, &state).iter().any(|host| !self.bare.lock().contains(host))
             && self.no_return.lock().is_empty()
             && !self.seems_past_return(at, &state, &steps).await
     }

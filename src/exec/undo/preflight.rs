@@ -100,6 +100,10 @@ impl Undoer<'_> {
         if !self.log.with_state(same) {
             return Err(UndoError::Changed);
         }
+        // a service that was started meanwhile, as by a reboot, has made new data where the old was
+        let is_under_service = !self.guards.standing_stops(back.step, &[&placement.executor]).is_empty();
+        let suffix = format!(".undone-{}", self.log.run());
+        let ready = if is_under_service { ready.setting_aside(&suffix).unwrap_or(ready) } else { ready };
         match ready.undoes() {
             Some(what) => Ok((ready, what)),
             None => Err(UndoError::NotAutomatic(action.key())),

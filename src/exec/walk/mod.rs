@@ -77,9 +77,7 @@ impl Run {
         let has_batch_failed = at.has_batch_failed();
         hosts.retain(|host| !has_batch_failed && (at.includes(host) || self.asks_anyway(at, step, host)));
         let memory = self.memory.as_ref();
-        let is_due = |state| self.is_needed_again(at, step) || !at.late && looks::follows_last_looks(state, &step.path);
-        if let Some(memory) = memory.filter(|memory| memory.stands(at, step, &hosts) && !is_due(&memory.state)) {
-            self.replay_step(at, &memory.state, step);
+        if self.replay_if_done(at, step, &hosts).await.map_err(|stop| here(stop.into()))? {
             return Ok(());
         }
         let lists = match memory.and_then(|memory| memory.items(at, step, &hosts)) {
@@ -165,6 +163,23 @@ impl Run {
             Err((path, Halt::Stop(stop))) => self.apply_on_failure(at, step, &own, path, stop).await,
             other => other.map(|_| ()),
         }
+    }
+
+    /// Takes the results of a step from the journal, if an earlier process has finished it. Returns whether it has.
+    async fn replay_if_done(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<bool, RunStop> {
+        let Some(memory) = self.memory.as_ref().filter(|memory| memory.stands(at, step, hosts)) else {
+            return Ok(false);
+        };
+        let is_needed = self.is_needed_again(at, step);
+        let is_gather = matches!(step.body, StepBody::Gather(_));
+        if is_needed && !is_gather || !at.late && looks::follows_last_looks(&memory.state, &step.path) {
+            return Ok(false);
+        }
+        self.replay_step(at, &memory.state, step);
+        if is_needed {
+            Box::pin(self.gather_secrets_again(at, step)).await?;
+        }
+        Ok(true)
     }
 
     /// Keeps the run from passing a step in which a unit has no outcome. Later steps would build on work that may still run.

@@ -129,9 +129,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
     let live = last.as_ref().map(|last| last.live.clone());
     let (recorded, sections, next) = match last {
         Some(last) if !has_changed(&app, &run, &last.recorded).await? => {
-            let is_stale = last.next.is_stale();
-            let next = if is_stale { Next::of(&app, &last.recorded.report()).await? } else { Arc::clone(&last.next) };
-            (Arc::clone(&last.recorded), Arc::clone(&last.sections), next)
+            (Arc::clone(&last.recorded), Arc::clone(&last.sections), Arc::clone(&last.next))
         }
         _ => {
             let recorded = RecordedRun::read(&app.journal, &run).await?;

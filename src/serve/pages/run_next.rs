@@ -1,10 +1,8 @@
 //! Forms for a stopped run: retry, skip, undo and duties.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use maud::{Markup, html};
-use tokio::time::Instant;
 
 use super::form::{Fields, hidden};
 use super::layout::post;
@@ -22,9 +20,6 @@ use refloat_report::html::{badge, text};
 use refloat_report::{PendingDuties, RunReport};
 use refloat_view::{StatusMark, start_path};
 
-/// The interval at which an open page checks for later runs.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
-
 /// The prefix of the fields that mark outcomes.
 const MARK: &str = "mark.";
 
@@ -35,26 +30,19 @@ pub(super) struct Next {
     setbacks: Vec<String>,
     /// Whether it is a run that only a terminal can continue.
     is_foreign: bool,
-    looked: Instant,
 }
 
 impl Next {
     pub async fn of(app: &App, run: &RunReport<'_>) -> Result<Arc<Self>, HttpProblem> {
         let listed = ListedRun::of(run.state);
-        let mut follow_ups = app.follow_ups_of(run.state, run.status).await?;
-        app.consider_later_runs(&listed, &mut follow_ups.options).await?;
+        let follow_ups = app.follow_ups_of(run.state, run.status).await?;
         let is_foreign = listed.kind() == "run" && app.offers(&listed).await.is_err();
-        Ok(Arc::new(Self { follow_ups, setbacks: setbacks(run), is_foreign, looked: Instant::now() }))
+        Ok(Arc::new(Self { follow_ups, setbacks: setbacks(run), is_foreign }))
     }
 
     /// Whether a line of the run's advice is shown. Buttons take the place of commands.
     pub fn keeps(&self, advice: &str) -> bool {
         self.is_foreign || !needs_terminal(advice)
-    }
-
-    /// Whether another run may have removed the backups since.
-    pub fn is_stale(&self) -> bool {
-        self.follow_ups.options.backups_since().is_some() && self.looked.elapsed() > LOOK_EVERY
     }
 
     /// A link to the start form, filled in.
@@ -152,6 +140,7 @@ impl Forms<'_> {
         let fields = html! {
             @if how == ResumeMode::Retry { (hidden("retry_failed", "on")) }
             div.way { button.primary { (label) } p.meta { (effect) } }
+            @if label == "Retry" { p.meta { "A retry keeps the runbook as it was. If you have mended that, use Run again." } }
         };
         self.post("resume", &fields)
     }

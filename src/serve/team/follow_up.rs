@@ -16,13 +16,10 @@ use crate::jobs::{Job, JobWork};
 use crate::problem::HttpProblem;
 use refloat_base::hooks::is_pause;
 use refloat_base::secret::MASK;
-use refloat_event::{RunHeader, RunMode, RunState, Verdict};
+use refloat_event::{RunHeader, RunState, Verdict};
 use refloat_exec::{MarkedOutcome, ResumeMode, RunOptions};
-use refloat_journal::{ListFilter, ListedRun, RunStatus};
+use refloat_journal::{ListedRun, RunStatus};
 use refloat_plan as plan;
-
-/// The number of recent runs to search for a run that removed another's backups.
-const LATER_RUNS: usize = 200;
 
 /// The actions that the role `run` can take on a run. Empty while it runs, or if this server lacks its runbook or inventory.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
@@ -73,9 +70,7 @@ impl App {
             return Ok(FollowUps::default());
         }
         let summary = self.journal.summary(&run.run).await?;
-        let mut all = self.follow_ups_of(&summary.state, summary.status).await?;
-        self.consider_later_runs(&run, &mut all.options).await?;
-        Ok(all)
+        self.follow_ups_of(&summary.state, summary.status).await
     }
 
     /// Uses only the run's own events.
@@ -85,32 +80,6 @@ impl App {
             return Ok(FollowUps::default());
         }
         Ok(FollowUps { options: self.options(state).await?, again: self.same_subject(&run, state) })
-    }
-
-    /// Withdraws the offer of an undo whose backups a later run has removed.
-    pub(crate) async fn consider_later_runs(
-        &self,
-        run: &ListedRun,
-        options: &mut RunOptions,
-    ) -> Result<(), HttpProblem> {
-        let Some(since) = options.backups_since() else { return Ok(()) };
-        let filter = ListFilter {
-            mode: Some(RunMode::Run),
-            drill: Some(false),
-            limit: Some(LATER_RUNS),
-            ..ListFilter::default()
-        };
-        let inventory = self.folder.inventory_name(&run.inventory);
-        for other in self.journal.list(&filter).await? {
-            let is_later = other.run != run.run && other.verdict.is_some() && other.updated > since;
-            if options.undo && is_later && self.folder.inventory_name(&other.inventory) == inventory {
-                // skip a run that is damaged or was pruned meanwhile
-                if let Ok(summary) = self.journal.summary(&other.run).await {
-                    options.consider(&summary.state);
-                }
-            }
-        }
-        Ok(())
     }
 
     async fn options(&self, state: &RunState) -> Result<RunOptions, HttpProblem> {

@@ -35,6 +35,7 @@ use super::tested;
 use inputs::{ConsulParams, ConsulVars, ConsulWay};
 use model::{ConsulDetails, ConsulServers};
 use outputs::{ConsulOutputs, ConsulServerOutputs, ConsulTargets};
+use refloat_quorum::WorkingQuorum;
 
 pub struct Consul;
 
@@ -87,6 +88,10 @@ impl System for Consul {
 
     fn reasons(way: ConsulWay) -> Vec<ListedReason> {
         inputs::recovery(way, &ConsulParams::default()).reasons()
+    }
+
+    fn working_quorum(cluster: &ConsulOutputs) -> Option<WorkingQuorum> {
+        cluster.advice.working_quorum()
     }
 
     fn examples() -> (Vec<ConsulServerOutputs>, Vec<ConsulOutputs>) {

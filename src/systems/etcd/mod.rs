@@ -30,6 +30,7 @@ use earlier::EarlierEtcd;
 use inputs::{EtcdParams, EtcdVars, EtcdWay};
 use model::{EtcdServers, EtcdSetup};
 use outputs::{EtcdOutputs, EtcdTargets};
+use refloat_quorum::WorkingQuorum;
 use state::EtcdChecks;
 
 pub struct Etcd;
@@ -84,6 +85,10 @@ impl System for Etcd {
 
     fn reasons(way: EtcdWay) -> Vec<ListedReason> {
         inputs::recovery(way, &EtcdParams::default()).reasons()
+    }
+
+    fn working_quorum(cluster: &EtcdOutputs) -> Option<WorkingQuorum> {
+        cluster.advice.working_quorum()
     }
 
     fn examples() -> (Vec<EtcdSetup>, Vec<EtcdOutputs>) {

@@ -28,6 +28,7 @@ use super::tested;
 use inputs::{NomadParams, NomadVars, NomadWay};
 use model::NomadRegion;
 use outputs::{NomadOutputs, NomadServerOutputs, NomadTargets};
+use refloat_quorum::WorkingQuorum;
 
 pub struct Nomad;
 
@@ -83,6 +84,10 @@ impl System for Nomad {
 
     fn reasons(way: NomadWay) -> Vec<ListedReason> {
         inputs::recovery(way, &NomadParams::default()).reasons()
+    }
+
+    fn working_quorum(cluster: &NomadOutputs) -> Option<WorkingQuorum> {
+        cluster.advice.working_quorum()
     }
 
     fn examples() -> (Vec<NomadServerOutputs>, Vec<NomadOutputs>) {

@@ -26,6 +26,7 @@ use super::tested;
 use inputs::{PostgresParams, PostgresVars, PostgresWay};
 use model::{EarlierFailover, PostgresServer};
 use outputs::{PostgresOutputs, PostgresTargets};
+use refloat_quorum::{HostSet, WorkingQuorum};
 
 pub struct Postgres;
 
@@ -80,6 +81,11 @@ impl System for Postgres {
 
     fn reasons(way: PostgresWay) -> Vec<ListedReason> {
         inputs::recovery(way, &PostgresParams::default()).reasons()
+    }
+
+    fn working_quorum(cluster: &PostgresOutputs) -> Option<WorkingQuorum> {
+        let primary = cluster.survey.as_ref().filter(|survey| survey.serves)?.primary.as_ref()?;
+        Some(WorkingQuorum { servers: HostSet::of([primary]), needed: 1 })
     }
 
     fn examples() -> (Vec<PostgresServer>, Vec<PostgresOutputs>) {

@@ -27,6 +27,7 @@ use super::system::{Inspection, InspectionRequest, RiskOutlook, System, Untested
 use super::tested;
 use inputs::{VaultParams, VaultVars, VaultWay};
 use outputs::{VaultOutputs, VaultServerOutputs, VaultTargets};
+use refloat_quorum::WorkingQuorum;
 use server::{VaultServer, VaultServers};
 
 pub struct Vault;
@@ -92,6 +93,10 @@ impl System for Vault {
 
     fn reasons(way: VaultWay) -> Vec<ListedReason> {
         inputs::recovery(way, &VaultParams::default()).reasons()
+    }
+
+    fn working_quorum(cluster: &VaultOutputs) -> Option<WorkingQuorum> {
+        cluster.advice.working_quorum()
     }
 
     fn examples() -> (Vec<VaultServerOutputs>, Vec<VaultOutputs>) {

@@ -451,6 +451,15 @@ rf_purge() {
     ( "$_setsid" rm -rf $_one -- "$_d" </dev/null >/dev/null 2>&1 4>&- 7<&- 8>&- 9<&- & )
   done
 }
+# removes what other runs have kept that ended well over a week ago. Their IDs have no blanks
+rf_expire() {
+  set +f; set -- "$_root"/*/over; set -f
+  [ $# != 1 ] || { [ -e "$1" ] && [ "$1" != "$_r/over" ]; } || return 0
+  for _f in $(cd -- "$_root" && find . -mindepth 2 -maxdepth 2 -name over -size 0 -mtime +6); do
+    _f=${_f#./}; _f=$_root/${_f%/over}
+    [ "$_f" = "$_r" ] || { rf_purge "$_f"; rm -rf -- "$_f"; }
+  done
+}
 # leave|reap: removes the run's files. The record was synced, so a loss of power would bring it back, and show the run as open
 rf_tidy() {
   _recorded=; [ ! -f "$_r/record.json" ] || _recorded=1
@@ -474,15 +483,14 @@ rf_reap() {
   _ready=
 }
 
-# a run is over that has acted here: its records go, and what the run before it has kept. What it has kept itself of what
+# a run is over that has acted here: its records go, and what runs have kept for over a week. What it has kept itself of what
 # was there before stays, for an undo. What a failed run holds, only that run removes. `halt` keeps record.json
 rf_leave() {
   _rec=over; [ "$_op" != halt ] || [ ! -f "$_r/record.json" ] || _rec=record.json
   set +f; set -- "$_r"/*; set -f
   if [ -L "$_root" ] || [ -L "$_r" ] || [ ! -O "$_r" ] || [ ! -e "$1" ]; then rf_reap; return; fi
   rf_mine || ! rf_resumed || return
-  set +f
-  for _f in "$_root"/*/over; do [ ! -e "$_f" ] || [ "$_f" = "$_r/over" ] || [ -s "$_f" ] || { rf_purge "${_f%/over}"; rm -rf -- "${_f%/over}"; }; done
+  rf_expire
   set +f
   set -- "$_r"/*.kept; set -f
   if [ ! -e "$1" ] && [ "$_rec" = over ]; then rf_reap; return; fi

@@ -3,8 +3,9 @@
 mod after_undo;
 mod begun;
 mod groups;
+mod old_readings;
 mod others;
-mod recheck;
+pub mod recheck;
 mod retry;
 mod unknown_steps;
 

@@ -32,7 +32,7 @@ fn env(steps: &[&str]) -> TestEnv {
 }
 
 /// The option with which refloat says that its question can be answered.
-fn answer(said: &CommandOutput) -> String {
+pub fn answer(said: &CommandOutput) -> String {
     let all = said.all();
     let (_, rest) = all.split_once("--confirm '").unwrap_or_else(|| panic!("no question: {all}"));
     format!("--confirm {}", rest.split('\'').next().unwrap_or_default())

@@ -1,5 +1,6 @@
 //! `refloat undo`: undoes a run later, however it ended, across any number of processes.
 
+mod later;
 mod no_return;
 pub mod restarts;
 

@@ -3,7 +3,7 @@
 use refloat::lab::LabSpec;
 
 use crate::support::controller::{Controller, Ran};
-use crate::support::lab::{TestLab, namespaces};
+use crate::support::lab::{TestLab, consul, namespaces};
 use crate::support::until;
 
 const HOSTS: [&str; 3] = ["node-1", "node-2", "node-3"];
@@ -232,4 +232,24 @@ fn a_step_may_fail_without_stopping_the_run_and_the_run_may_be_put_back_as_a_who
     ran.ended(1, "tries", "one failed: node-1: exit 3");
     assert_eq!(there(), "first\nsecond");
     env.nothing_is_left(&["node-1"]);
+}
+
+#[test]
+#[ignore = "needs a lab"]
+fn late_undo_of_a_rejoin_takes_no_quorum() {
+    if !consul() {
+        return;
+    }
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
+    let env = Controller::at(&lab);
+    let crash = |host: &str| lab.say(host, "sudo -n sh -c 'sv once consul; sv kill consul; sv down consul'");
+    let takes_writes = || lab.try_say("consul-2", "consul kv put demo/key x").0 == Some(0);
+    crash("consul-3");
+    until("the others take writes", takes_writes);
+    env.refloat(&["run", "consul/failed-server-rejoin", "-i", &env.inventory(), "-p", "failed=consul-3", "--yes"])
+        .is(0, "recovered");
+    crash("consul-1");
+    until("the others take writes", takes_writes);
+    env.refloat(&["undo", "@1", "--yes"]).is(4, "the undo would stop consul-3");
+    assert!(takes_writes());
 }

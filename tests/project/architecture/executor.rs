@@ -47,7 +47,9 @@ fn graph(files: &[File]) -> Graph {
 fn entangled(mut graph: Graph) -> Graph {
     loop {
         let left: BTreeSet<String> = graph.keys().cloned().collect();
-        graph.values_mut().for_each(|used| used.retain(|module| left.contains(module)));
+        for used in graph.values_mut() {
+            used.retain(|module| left.contains(module));
+        }
         graph.retain(|_, used| !used.is_empty());
         if graph.len() == left.len() {
             return graph;

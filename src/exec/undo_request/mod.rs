@@ -4,6 +4,8 @@
 //! one step cannot be undone is left entirely alone, and the question says so. Units with an unknown outcome are stopped on their
 //! hosts first.
 
+mod checks;
+
 use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
@@ -33,6 +35,8 @@ use refloat_journal::{JournalError, RunLog};
 use refloat_plan::{self as plan, Plan, RunScope};
 use refloat_runbook::{Step, UndoStrategy};
 use refloat_transport::ClaimCleanup;
+
+use checks::UndoChecks;
 
 /// The word that confirms an undo.
 const UNDO: &str = "undo";
@@ -71,6 +75,7 @@ pub async fn undo_run(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoRes
     if !backs.is_empty() {
         let paused = state.open_duties().filter(|duty| is_hook(&duty.step)).map(|duty| duty.host.as_str().into());
         hosts.extend(paused.chain(run.hosts_for_hooks(&at)).chain(hosts::with_record(&plan, &state)));
+        hosts.extend(UndoChecks::new(&run, &backs, before.as_ref()).hosts(&at));
     }
     let is_cut_off = before.as_ref().is_none_or(|end| end.verdict == Verdict::Detached);
     // a run that was cut off still locks each host that it had reached
@@ -185,7 +190,7 @@ impl UndoRequest<'_> {
         state: &RunState,
         before: Option<RunEnd>,
     ) -> Result<(RunEnd, UndoResult), JournalError> {
-        let left = match self.approve(at, steps, state).await {
+        let left = match self.approve(at, steps, state, before.as_ref()).await {
             Ok(left) => left,
             Err(Halt::Journal(error)) => return Err(error),
             Err(Halt::Stop(stop)) => {
@@ -245,7 +250,13 @@ impl UndoRequest<'_> {
     }
 
     /// Checks all obstacles, asks the operator, and locks the hosts. Returns the hosts to leave alone.
-    async fn approve(&self, at: &WalkPosition, steps: &[&Step], state: &RunState) -> Result<Left, Halt> {
+    async fn approve(
+        &self,
+        at: &WalkPosition,
+        steps: &[&Step],
+        state: &RunState,
+        end: Option<&RunEnd>,
+    ) -> Result<Left, Halt> {
         let backs = unwind(state, steps, None);
         for DeniedStep { of, error } in self.preflight.become_users(at).await? {
             let is_it =
@@ -281,8 +292,15 @@ impl UndoRequest<'_> {
             return Err(stop.into());
         }
         let Some(newest) = backs.first() else { return Ok(Left::new()) };
-        let question = self.question(at, state, &backs, &left);
-        self.gates.confirm(at, &question, newest.step).await?;
+        let checks = UndoChecks::new(self.run, &backs, end);
+        let mut question = self.question(at, state, &backs, &left);
+        question.message.extend(Box::pin(checks.keep_quorum(at)).await?.map(|line| format!("\n{line}")));
+        let broken = Box::pin(checks.broken_guards(at)).await?;
+        let gaps = self.run.progress.gaps.count();
+        self.gates.confirm(at, &self.with_broken_guards(question, &broken), newest.step).await?;
+        if self.run.progress.gaps.count() > gaps {
+            Box::pin(checks.keep_quorum(at)).await?;
+        }
         self.locks.acquire(at, &newest.step.path).await?;
         self.undoer.settle(at, state, &mut left).await?;
         self.run.pause(at, &[]).await.map_err(|(_, mut halt)| {
@@ -350,6 +368,22 @@ impl UndoRequest<'_> {
             message: lines.join("\n"),
             markdown: Vec::new(),
             expects: ExpectedAnswer::Consent(UNDO.to_owned()),
+        }
+    }
+
+    /// Gives the question a word of its own if guards no longer hold, since `--yes` was typed without knowing that.
+    fn with_broken_guards(&self, question: OperatorQuestion, broken: &IndexMap<String, String>) -> OperatorQuestion {
+        if broken.is_empty() {
+            return question;
+        }
+        let values = serde_json::json!([question.values, broken.keys().collect::<Vec<_>>()]);
+        let lines: Vec<&str> = broken.values().chain([&question.message]).map(String::as_str).collect();
+        OperatorQuestion {
+            kind: QuestionKind::Recheck,
+            expects: ExpectedAnswer::new_word(UNDO, values.clone(), self.log.redactor()),
+            values,
+            message: lines.join("\n"),
+            ..question
         }
     }
 
