@@ -20,7 +20,7 @@ use crate::walk::Wanted;
 use refloat_base::BoxFuture;
 use refloat_base::reason::Reason;
 use refloat_event::{EventKind, NoteCode, QuestionKind, RunEnd, RunState};
-use refloat_runbook::{ReachPolicy, Step, StepBody};
+use refloat_runbook::{GateInput, ReachPolicy, Step, StepBody};
 use refloat_template::UnknownReason;
 use refloat_transport::ClaimCleanup;
 
@@ -82,7 +82,8 @@ impl StepDriver for LiveDriver {
                     return Ok(StepSuccess::Skipped(skip));
                 }
                 StepBody::Gate(gate) => {
-                    if WaitReason::at(gate, step) == WaitReason::Decision {
+                    let is_confirmed = matches!(gate.wants, GateInput::Consent(_)) && run.operator.confirms_all();
+                    if WaitReason::at(gate, step) == WaitReason::Decision && (!is_confirmed || step.needs_approval()) {
                         Box::pin(run.judge_before_question(at, step)).await?;
                     }
                     return run.gates().pass(at, gate, step, &hosts).await;

@@ -58,7 +58,7 @@ pub use procedure::procedure;
 pub use render::{log_of, prepare, sketch, surroundings, watch_spec};
 pub use restore::{keeps_param, restore, restore_shown};
 pub use run_scope::{CurrentItems, RunFacts, RunScope};
-pub use start_from::{LateStart, StartStepError, readers, start_at, step_path};
+pub use start_from::{LateStart, StartStepError, outputs_read_by, readers, start_at, step_path};
 pub use stored::StoredPlan;
 pub use target_resolver::InventoryTargets;
 pub use view::HostValues;

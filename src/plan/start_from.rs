@@ -267,6 +267,14 @@ pub fn readers(scope: &RunScope, step: &Step) -> Vec<String> {
     others.filter(reads).map(|other| other.path.clone()).collect()
 }
 
+/// The IDs of the steps whose outputs a step mentions, also in its files, and also where it would take a null.
+pub fn outputs_read_by(scope: &RunScope, step: &Step) -> Vec<String> {
+    let host = no_host();
+    let fields = Fields::of_step(step, step.flow.for_each.as_ref(), scope, &host);
+    let pairs = fields.reads().flat_map(|read| read.path.windows(2));
+    pairs.filter(|pair| pair[0] == "outputs").map(|pair| pair[1].clone()).collect()
+}
+
 /// Whether a step is or contains a confirmation or approval.
 fn asks(step: &Step) -> bool {
     let consents = |step: &&Step| matches!(&step.body, StepBody::Gate(Gate { wants: GateInput::Consent(_), .. }));

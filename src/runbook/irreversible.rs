@@ -114,12 +114,15 @@ impl Runbook {
     /// The steps of this runbook that some texts read, also through `set` and `pick`, in the order in which they run.
     /// Of the targets, only `picked` count.
     pub fn sources<'a>(&'a self, texts: &[&'a dyn AnyText], picked: &[&str]) -> Vec<&'a Step> {
-        let own = self.own_steps();
-        let mut ids: IndexSet<&str> = texts.iter().flat_map(|text| self.outputs_in(*text)).collect();
-        let picks = |step: &&&Step| step.picks().iter().any(|pick| picked.contains(&pick.name.value.as_str()));
-        ids.extend(own.iter().filter(picks).map(|step| step.id.value.as_str()));
+        let picks = |step: &&Step| step.picks().iter().any(|pick| picked.contains(&pick.name.value.as_str()));
+        let picking = self.own_steps().into_iter().filter(picks).map(|step| step.id.value.as_str());
+        self.with_sources(texts.iter().flat_map(|text| self.outputs_in(*text)).chain(picking).collect())
+    }
+
+    /// The readings, `set` and `pick` steps among these, and those that they read, in the order in which they run.
+    pub fn with_sources<'a: 'i, 'i>(&'a self, mut ids: IndexSet<&'i str>) -> Vec<&'a Step> {
         let mut found = Vec::new();
-        for step in own.into_iter().rev() {
+        for step in self.own_steps().into_iter().rev() {
             if !ids.contains(step.id.value.as_str()) {
                 continue;
             }

@@ -34,7 +34,7 @@ fn names(bench: &Bench) -> usize {
 }
 
 #[test]
-fn a_deleted_tree_comes_back_until_a_later_run_frees_it() {
+fn a_deleted_tree_comes_back_for_a_week() {
     let bench = bench();
     let before = listing(&bench, "out");
     let outside = listing(&bench, "out/outside");
@@ -48,6 +48,8 @@ fn a_deleted_tree_comes_back_until_a_later_run_frees_it() {
     let open = "  - { id: open, hosts: a, permissions: { path: OUT, directory_mode: 0755, recursive: true } }\n";
     bench.run(&format!("{DELETE}{open}")).well(&["changed", "ok"]);
     assert_eq!(names(&bench), 2);
+    let age = "find . -path '*/.refloat/*' -name over -exec touch -d '8 days ago' {} +";
+    assert!(bench.env.program("sh", &["-c", age]).capture().success());
     bench.run("  - { id: later, hosts: a, directory: { path: OUT/../later } }\n").well(&["changed"]);
     until("the space is freed", || names(&bench) == 1);
     assert_eq!(listing(&bench, "out/outside"), outside);

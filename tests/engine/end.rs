@@ -217,7 +217,7 @@ fn resumed_run_asks_if_an_end_holds_by_now() {
     env.ends(1, &format!("{RUN} --confirm {}", env.yes(&["r.yaml", "-i", "i.yaml"])));
     env.write("go", "");
     env.write("role", "primary");
-    env.ends(1, "resume @1").is(1, "A new one would end the run there");
+    env.ends(1, "resume @1").is(1, "A new run would end at \"primary\"");
     assert_eq!(log(&env), "first");
 }
 

@@ -77,7 +77,7 @@ async fn undo_run(args: &UndoArgs, common: &CommonArgs, location: &JournalLocati
     let session = if args.discard {
         engine.discard(plan, run, args.reason.as_deref()).await?
     } else {
-        engine.undo(plan, run, args.reason.as_deref(), args.takeover.clone()).await?
+        Box::pin(engine.undo(plan, run, args.reason.as_deref(), args.takeover.clone())).await?
     };
     Ok(finish(&execute::attend(session, answers, passwords, handle, common).await?, common))
 }

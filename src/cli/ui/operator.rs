@@ -150,6 +150,10 @@ impl Operator for TerminalOperator {
         has_terminal() || !lock(&self.given).is_empty()
     }
 
+    fn confirms_all(&self) -> bool {
+        self.yes
+    }
+
     fn has_answer(&self, question: &OperatorQuestion) -> bool {
         match &question.expects {
             ExpectedAnswer::Way { .. } => false,

@@ -197,9 +197,10 @@ impl Engine {
         takeover: Option<RunId>,
     ) -> Result<RunSession<UndoResult>, EngineError> {
         let StoredRun { state, end, .. } = run;
+        let changed = resumable::changed_by_same_runbook(&self.journal, &state).await?;
         let claimed = self.reopen(plan, state, RunTakeover::UNDO, reason, false).await?;
         // retry the steps that an earlier undo could not undo
-        let again = Some(ResumeOptions { retry_failed: true, ..ResumeOptions::default() });
+        let again = Some(ResumeOptions { retry_failed: true, changed, ..ResumeOptions::default() });
         Ok(claimed.session(RunTakeover::UNDO, |setup| Box::pin(undo_run(RunSetup { again, takeover, ..setup }, end))))
     }
 

@@ -6,7 +6,7 @@ use crate::stored_run::{StoredRun, is_wanted};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Duty, RunMode, RunState, Verdict};
+use refloat_event::{Duty, RunHeader, RunMode, RunState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{Journal, RunStatus, RunSummary};
 
@@ -69,6 +69,18 @@ pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resuma
         return Err(EngineError::Superseded { run: run.clone(), runbook, since });
     }
     Ok((run.clone(), ResumableRun { verdict, is_older, changed }))
+}
+
+/// The hosts of a run that later runs of the same runbook have changed, as far as those were not undone.
+pub(super) async fn changed_by_same_runbook(journal: &Journal, of: &RunState) -> Result<Changed, EngineError> {
+    let own = of.header();
+    let is_later =
+        |opened: &RunHeader| opened.mode == RunMode::Run && opened.runbook == own.runbook && opened.run > own.run;
+    let mut later = Vec::new();
+    for run in journal.openings(|opened| is_later(opened).then(|| opened.run.clone())).await? {
+        later.extend(journal.summary(&run).await.ok().filter(|summary| !summary.state.was_undone()));
+    }
+    Ok(changed_since(of, &later))
 }
 
 /// Hosts that another run has changed, with the start of its last change and its ID.

@@ -103,7 +103,7 @@ pub(super) fn rehearse(
     transport: Arc<dyn Transport>,
     cancel: CancelSignal,
 ) -> BoxFuture<'static, InMemoryResult> {
-    Box::pin(async { Ok(in_memory(plan, dry, transport, cancel).await?) })
+    Box::pin(async { Ok(Box::pin(in_memory(plan, dry, transport, cancel)).await?) })
 }
 
 pub async fn survey(

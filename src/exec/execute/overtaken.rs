@@ -44,7 +44,8 @@ impl Run {
             markdown: Vec::new(),
         };
         let due = question.stored(&at.pass, self.redactor());
-        if state.questions().iter().any(|asked| asked.is_same(&due) && asked.accepted().is_some()) {
+        // it was asked at whichever step the run had reached
+        if state.questions().iter().any(|asked| asked.key == due.key && asked.accepted().is_some()) {
             return Ok(());
         }
         self.gates().confirm(at, &question, step).await.map_err(|halt| match halt {

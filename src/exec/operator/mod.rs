@@ -218,6 +218,11 @@ pub trait Operator: Send + Sync {
         false
     }
 
+    /// Whether each `confirm` has its answer already, as by `--yes`.
+    fn confirms_all(&self) -> bool {
+        false
+    }
+
     /// Whether a test or a drill plays the person, so that no time passes at a question.
     fn is_simulated(&self) -> bool {
         false

@@ -134,7 +134,13 @@ impl Run {
         let reads = earlier.iter().map(|(placement, fingerprint)| async move {
             let readings = join_all(probes.iter().map(|(name, probe)| surface.read(name, probe, placement))).await;
             let found = surface.values(probes, &readings, &placement.subject).ok();
-            for (name, value) in found.filter(|values| self.fingerprint(values) == *fingerprint).into_iter().flatten() {
+            let changed = || {
+                let why = format!("`{}` no longer reads what it read, and secrets are not kept", step.path);
+                probes.keys().map(|name| (name.clone(), Value::unasked(why.clone()))).collect()
+            };
+            at.scope.regain(&step.id.value, &placement.subject);
+            for (name, value) in found.filter(|values| self.fingerprint(values) == *fingerprint).unwrap_or_else(changed)
+            {
                 outputs::found(self.redactor(), at, step, &placement.subject, &name, value);
             }
         });

@@ -1,5 +1,6 @@
 //! Tells whether the run's own changes explain why a ground no longer holds.
 
+use std::path::Path;
 use std::sync::OnceLock;
 
 use indexmap::{IndexMap, IndexSet};
@@ -91,6 +92,20 @@ impl Subject {
     }
 }
 
+/// The words of a command that may be paths.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|c: char| !c.is_alphanumeric() && !"/._-+@".contains(c));
+    words.map(|word| word.trim_end_matches('/')).filter(|word| !word.is_empty())
+}
+
+/// Whether a command has one of these paths, a folder above it, something in it, or its last name.
+fn names_one_of(command: &str, paths: &[&str]) -> bool {
+    let names = |word: &str, path: &str| {
+        Path::new(path).starts_with(word) || Path::new(word).starts_with(path) || Path::new(path).ends_with(word)
+    };
+    words(command).any(|word| paths.iter().any(|path| names(word, path)))
+}
+
 /// The units of a step in a pass that have changed a host, or may have, and were not undone.
 fn standing<'s>(state: &'s RunState, step: &Step, pass: &[u32]) -> impl Iterator<Item = &'s UnitState> {
     let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
@@ -162,11 +177,6 @@ impl<'a> Recheck<'a> {
         at.prepare(&**action, change.step, [placement]).ok()?.pop()
     }
 
-    fn is_named(&self, change: &Change<'_>, path: &str) -> bool {
-        let name = path.rsplit('/').next().unwrap_or(path);
-        self.render(change).is_some_and(|ready| ready.body().contains(name))
-    }
-
     /// Whether a change does more than write files: it may stop a server, or take its data away.
     pub(super) fn disturbs(&self, change: &Change<'_>) -> bool {
         let makes = self.makes(change);
@@ -190,22 +200,41 @@ impl<'a> Recheck<'a> {
         let blame = |change: &Change<'_>| match subject
             .blame(self.makes(change), host.is_some_and(|name| change.is_on(name)))
         {
-            // a wrong guess would lose an entry of the file, so a command explains its change only if it names it
-            Blame::Unclear
-                if let Subject::Path(path) = &subject
-                    && self.rewritten.contains(path) =>
-            {
-                if self.is_named(change, path) {
-                    Blame::Own
-                } else {
-                    Blame::Others
-                }
-            }
             // work on a host ends the stage that was read there, as far as nothing can be lost by that
             Blame::Unclear if !self.is_strict() && host.is_none_or(|name| change.is_on(name)) => Blame::Own,
             blame => blame,
         };
         changes.iter().map(blame).min().unwrap_or(Blame::Others)
+    }
+
+    /// Whether the run's own changes explain the new value of a reading that a coming step uses. A wrong guess would let that step
+    /// act on the old value, so a reading of files is explained only by a change that names one of them.
+    pub(super) fn explains_reading(
+        &self,
+        at: &WalkPosition,
+        probe: &Probe,
+        host: &str,
+        changes: &[Change<'_>],
+    ) -> bool {
+        let view = HostValues::new(&at.scope, Some(host), None);
+        let subject = Subject::of(probe, &view);
+        let is_command = matches!(probe.kind, ProbeKind::Command(_));
+        let request = probe.request(&view).filter(|_| is_command).unwrap_or_default();
+        let paths: Vec<&str> = match &subject {
+            Subject::Path(path) => vec![path],
+            _ => words(&request).filter(|word| word.starts_with('/') && !word.starts_with("/dev/")).collect(),
+        };
+        if paths.is_empty() {
+            return self.blame_probe(at, probe, Some(host), changes) == Blame::Own;
+        }
+        // before a loss a person decides, unless no gap has passed and the run is undisturbed
+        let may_guess = !self.is_strict() || self.run.progress.gaps.count() == 0;
+        let is_named = |change| self.render(change).is_none_or(|ready| names_one_of(&ready.body(), &paths));
+        changes.iter().filter(|change| change.is_on(host)).any(|change| match subject.blame(self.makes(change), true) {
+            Blame::Own => true,
+            Blame::Unclear => may_guess && is_named(change),
+            Blame::Others => false,
+        })
     }
 
     /// Blames a port that answers on a host which had to be down. Only a command there can have opened it.
@@ -244,6 +273,15 @@ impl<'a> Recheck<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn command_names_a_path_by_whole_words() {
+        let named =
+            ["ln -sfn r2 /srv/app/current", "cd /srv/app/ && git pull", "rm '/srv/app/current/pid'", "mv new current"];
+        let others = ["sleep 1", "touch /srv/app/marker", "echo concurrent", "ls /", "cat /srv/app/current.old"];
+        assert_eq!(named.map(|command| names_one_of(command, &["/srv/app/current"])), [true; 4]);
+        assert_eq!(others.map(|command| names_one_of(command, &["/srv/app/current"])), [false; 5]);
+    }
 
     #[test]
     fn blame_needs_the_same_thing_or_none() {

@@ -94,9 +94,16 @@ impl<'a> Recheck<'a> {
                 let lines = first_few(lines, SHOWN);
                 if lines.is_empty() { "leaves that out".to_owned() } else { format!("does this: {}", lines.join("; ")) }
             };
-            let step = self.all[step].heading();
-            let text =
-                format!("New readings would change \"{step}\".\n  Going on {}\n  A new run {}", side(&old), side(&new));
+            let step = self.all[step];
+            let mut lines = vec![
+                format!("New readings would change \"{}\".", step.heading()),
+                format!("Going on {}", side(&old)),
+                format!("A new run {}", side(&new)),
+            ];
+            if let Some(path) = self.rewritten.first().filter(|_| step.path == self.step.path) {
+                lines.push(format!("{path} has changed since it was read, and going on overwrites that."));
+            }
+            let text = lines.join("\n  ");
             Doubt { keys: tasks.into_iter().map(key).collect(), text }
         };
         by_step.into_iter().map(doubt).collect()
@@ -157,9 +164,9 @@ impl<'a> Recheck<'a> {
             }
             StepBody::Pick(picks) if !hosts.is_empty() => {
                 for pick in picks {
-                    if let Ok((chosen, _)) = self.run.choose(at, pick) {
-                        at.scope.pick(&pick.name.value, chosen.into_iter().map(HostName::from).collect());
-                    }
+                    // a new run would stop there, and so leave the later steps out
+                    let chosen = self.run.choose(at, pick).map(|(chosen, _)| chosen).unwrap_or_default();
+                    at.scope.pick(&pick.name.value, chosen.into_iter().map(HostName::from).collect());
                 }
             }
             StepBody::Use(uses) => {

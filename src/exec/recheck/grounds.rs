@@ -118,7 +118,7 @@ fn has_passed(opening: &StepOpening) -> bool {
 }
 
 /// The texts of a ground whose values come from earlier steps. A guard with a probe compares with the recorded ones.
-pub(super) fn texts_of<'a>(step: &'a Step, kind: GroundKind<'a>) -> Vec<&'a dyn AnyText> {
+fn texts_of<'a>(step: &'a Step, kind: GroundKind<'a>) -> Vec<&'a dyn AnyText> {
     let mut texts: Vec<&dyn AnyText> = Vec::new();
     let mut expressions = Vec::new();
     match kind {
@@ -264,9 +264,7 @@ impl<'a> Recheck<'a> {
         let mut read = HashSet::new();
         for (_, later) in self.coming_steps() {
             let picks: Vec<&str> = self.book_of(later).picks().map(|(_, pick)| pick.name.value.as_str()).collect();
-            read.extend(
-                self.sources(later, &texts_of(later, GroundKind::Coming), &picks).into_iter().map(|it| &it.path),
-            );
+            read.extend(self.sources_of_change(later, &picks).into_iter().map(|source| &source.path));
         }
         let mut sources = self.run.plan.runbook.leading_to(step);
         sources.retain(|source| read.contains(&source.path));
@@ -292,6 +290,16 @@ impl<'a> Recheck<'a> {
         })
     }
 
+    /// The steps from which a change has its values, also those in the content of a file.
+    pub(super) fn sources_of_change(&self, step: &'a Step, picked: &[&str]) -> Vec<&'a Step> {
+        let mut sources = self.sources(step, &texts_of(step, GroundKind::Coming), picked);
+        if step.writes_files() {
+            let ids = plan::outputs_read_by(&self.at.scope.around(&step.path), step);
+            sources.extend(self.book_of(step).with_sources(ids.iter().map(String::as_str).collect()));
+        }
+        sources
+    }
+
     /// The innermost step that uses the runbook of a step.
     fn user_of(&self, step: &Step) -> Option<(&'a Step, &'a UseStep, &'a Arc<Runbook>)> {
         let around = self.run.plan.runbook.parts().filter(|(user, ..)| user.encloses(&step.path));
@@ -304,7 +312,7 @@ impl<'a> Recheck<'a> {
     }
 
     /// The steps whose outputs some texts of a step read, in order. A `use` is among them if it passes such a value on.
-    pub(super) fn sources(&self, step: &'a Step, texts: &[&'a dyn AnyText], picked: &[&str]) -> Vec<&'a Step> {
+    fn sources(&self, step: &'a Step, texts: &[&'a dyn AnyText], picked: &[&str]) -> Vec<&'a Step> {
         let own = self.book_of(step).sources(texts, picked);
         let Some((user, uses, _)) = self.user_of(step) else { return own };
         let mut passed: Vec<&dyn AnyText> = Vec::new();

@@ -10,7 +10,7 @@ use refloat_runbook::{Step, StepBody};
 use refloat_template::Value;
 
 use super::Recheck;
-use super::blame::{Blame, Change};
+use super::blame::Change;
 use super::grounds::{Ground, GroundKind};
 
 /// The time between two readings in which a clock or a counter shows that it moves.
@@ -88,8 +88,7 @@ impl Recheck<'_> {
     fn is_own_doing(&self, step: &Step, (host, name): &(String, String), changes: &[Change<'_>]) -> bool {
         let StepBody::Gather(probes) = &step.body else { return false };
         let at = self.at.with(self.at.scope.around(&step.path));
-        let is_own = |probe| self.blame_probe(&at, probe, Some(host), changes) == Blame::Own;
-        probes.get(name).is_some_and(is_own)
+        probes.get(name).is_some_and(|probe| self.explains_reading(&at, probe, host, changes))
     }
 
     /// Whether a list has lost items, and a loop of the run has worked on each of those.

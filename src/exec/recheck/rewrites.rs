@@ -6,18 +6,18 @@ use refloat_plan::HostValues;
 use refloat_runbook::{Step, StepBody};
 
 use super::Recheck;
-use super::grounds::{GroundKind, is_repeatable, texts_of};
+use super::grounds::is_repeatable;
 
 impl Recheck<'_> {
     pub(super) fn find_rewritten(&self) -> Vec<String> {
         let step = self.step;
         let (StepBody::Action(action), true) = (&step.body, step.writes_files()) else { return Vec::new() };
-        let sources = self.sources(step, &texts_of(step, GroundKind::Coming), &[]);
+        let sources = self.sources_of_change(step, &[]);
         let mut paths: Vec<String> = sources.into_iter().flat_map(|source| self.files_read_by(source)).collect();
         if !paths.is_empty() {
             let placements = self.at.placements(step, self.hosts).unwrap_or_default();
             let ready = self.at.prepare(&**action, step, &placements).unwrap_or_default();
-            let written: Vec<String> = ready.iter().filter_map(|ready| ready.makes().thing).collect();
+            let written: Vec<String> = ready.iter().filter_map(|ready| ready.writes()).collect();
             paths.retain(|path| written.contains(path));
         }
         paths

@@ -63,7 +63,7 @@ impl Run {
         let state = &self.memory.as_ref()?.state;
         let mut sources = steps.iter().filter(|source| source.sensitive && matches!(source.body, StepBody::Gate(_)));
         sources.find_map(|source| {
-            let readers = plan::readers(&at.scope.around(&source.path), source);
+            let readers = readers(at, source);
             let units = state.standing().filter(|unit| readers.contains(&unit.start.unit.step));
             let mut units =
                 units.filter_map(|unit| Some((steps.iter().find(|step| step.path == unit.start.unit.step)?, unit)));
@@ -98,8 +98,17 @@ impl Run {
         if stage.is_none_or(|stage| stage.skipped().is_some()) {
             return false;
         }
-        let readers = plan::readers(&at.scope.around(&source.path), source);
+        let readers = readers(at, source);
         let mut readers = self.plan.runbook.all_steps().into_iter().filter(|step| readers.contains(&step.path));
         readers.any(|reader| wanted(reader) || self.is_read(at, reader, wanted))
     }
+}
+
+/// The paths of the steps that read an output of `source`, also where they would take a null, as in `env`.
+fn readers(at: &WalkPosition, source: &Step) -> Vec<String> {
+    let scope = at.scope.around(&source.path);
+    let reads = |step: &&Step| {
+        !is_within(&source.path, &step.path) && plan::outputs_read_by(&scope, step).contains(&source.id.value)
+    };
+    scope.book().own_steps().into_iter().filter(reads).map(|step| step.path.clone()).collect()
 }

@@ -1,6 +1,8 @@
 //! Checks an undo that a person asks for like a change, since the world has moved on after the run.
 
-use indexmap::{IndexMap, IndexSet};
+use std::collections::BTreeMap;
+
+use indexmap::IndexSet;
 
 use crate::position::WalkPosition;
 use crate::readings::inspect::InspectionArguments;
@@ -48,14 +50,16 @@ impl<'a> UndoChecks<'a> {
         hosts
     }
 
-    /// Describes the guards of the undone steps that no longer hold, by their steps.
-    pub(super) async fn broken_guards(&self, at: &WalkPosition) -> Result<IndexMap<String, String>, Halt> {
-        let mut broken = IndexMap::new();
+    /// Describes what speaks against the undo: later runs of the runbook, and guards that no longer hold. Each has a lasting name.
+    pub(super) async fn doubts(&self, at: &WalkPosition) -> Result<BTreeMap<String, String>, Halt> {
+        let later = self.run.memory.iter().flat_map(|memory| memory.again.changed.values());
+        let overtakes = |run| format!("Run {run} of this runbook has changed these hosts since. Undo that one first.");
+        let mut doubts: BTreeMap<_, _> = later.map(|(_, run)| (run.to_string(), overtakes(run))).collect();
         for back in self.backs.iter().filter(|back| self.is_finished && back.step.can_be_undone()) {
             let at = back.place(at, &self.run.progress.loops).in_pass(back.pass.clone());
-            broken.extend(self.run.broken_guards(&at, back.step).await?);
+            doubts.extend(self.run.broken_guards(&at, back.step).await?);
         }
-        Ok(broken)
+        Ok(doubts)
     }
 
     /// Refuses to stop servers that their cluster needs. Returns a line for the question if it cannot be read.

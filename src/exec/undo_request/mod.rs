@@ -6,6 +6,7 @@
 
 mod checks;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
@@ -295,9 +296,9 @@ impl UndoRequest<'_> {
         let checks = UndoChecks::new(self.run, &backs, end);
         let mut question = self.question(at, state, &backs, &left);
         question.message.extend(Box::pin(checks.keep_quorum(at)).await?.map(|line| format!("\n{line}")));
-        let broken = Box::pin(checks.broken_guards(at)).await?;
+        let doubts = Box::pin(checks.doubts(at)).await?;
         let gaps = self.run.progress.gaps.count();
-        self.gates.confirm(at, &self.with_broken_guards(question, &broken), newest.step).await?;
+        self.gates.confirm(at, &self.with_doubts(question, &doubts), newest.step).await?;
         if self.run.progress.gaps.count() > gaps {
             Box::pin(checks.keep_quorum(at)).await?;
         }
@@ -371,13 +372,13 @@ impl UndoRequest<'_> {
         }
     }
 
-    /// Gives the question a word of its own if guards no longer hold, since `--yes` was typed without knowing that.
-    fn with_broken_guards(&self, question: OperatorQuestion, broken: &IndexMap<String, String>) -> OperatorQuestion {
-        if broken.is_empty() {
+    /// Gives the question a word of its own if there are doubts, since `--yes` was typed without knowing them.
+    fn with_doubts(&self, question: OperatorQuestion, doubts: &BTreeMap<String, String>) -> OperatorQuestion {
+        if doubts.is_empty() {
             return question;
         }
-        let values = serde_json::json!([question.values, broken.keys().collect::<Vec<_>>()]);
-        let lines: Vec<&str> = broken.values().chain([&question.message]).map(String::as_str).collect();
+        let values = serde_json::json!([question.values, doubts.keys().collect::<Vec<_>>()]);
+        let lines: Vec<&str> = doubts.values().chain([&question.message]).map(String::as_str).collect();
         OperatorQuestion {
             kind: QuestionKind::Recheck,
             expects: ExpectedAnswer::new_word(UNDO, values.clone(), self.log.redactor()),

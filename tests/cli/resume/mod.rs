@@ -87,7 +87,9 @@ fn a_run_whose_hosts_another_one_has_changed_since_goes_on_only_when_it_is_named
     said.is(2, &format!("run {second} (test/talk) has changed a since"));
     said.is(2, &format!("refloat resume {first}"));
     assert_eq!(count(&env, "second"), 1);
-    env.refloat(&["resume", &first, "--mark", "first@a=ok"]).is(0, "");
+    let said = env.refloat(&["resume", &first, "--mark", "first@a=ok"]);
+    said.is(1, &format!("Run {second} has changed a since"));
+    env.ends(0, &format!("resume {first} {}", recheck::answer(&said)));
     assert_eq!(count(&env, "second"), 2);
 }
 
@@ -474,7 +476,8 @@ fn lines_of_another_run_prove_nothing() {
     fs::write(env.path("other.yaml"), other).expect("a file");
     env.refloat(&["run", "other.yaml", "-i", "inventory.yaml"]).is(0, "");
     // nothing is begun anew: it is asked what the log has said since, and another run was there
-    env.refloat(&["resume", &first]).is(5, "cannot tell what the log said");
+    let go = recheck::answer(&env.refloat(&["resume", &first]));
+    env.ends(5, &format!("resume {first} {go}")).is(5, "cannot tell what the log said");
 }
 
 /// A host that failed in a rolling group is asked again, and what always runs follows what was done last.

@@ -41,7 +41,7 @@ fn entry_of_a_colleague_is_kept() {
 fn run_that_has_begun_asks_before_it_drops_an_entry() {
     let env = blocked(&[SEE, COMMAND, EDIT]);
     let said = env.ends(1, RUN);
-    assert!(said.all().contains("New readings would change"), "{said:?}");
+    said.is(1, "blocked.json has changed since it was read, and going on overwrites that");
     assert_eq!(ids(&env), serde_json::json!([1, 2, 3]));
     assert!(answer(&said).starts_with("--confirm go-"));
 }
@@ -80,7 +80,7 @@ fn sensitive_gather_is_read_again() {
 #[test]
 fn secret_that_has_changed_is_not_taken_for_the_old_one() {
     let env = halted("echo second-s3cret >HERE/token");
-    env.ends(1, "resume");
+    env.ends(1, "resume").is(1, "`token` no longer reads what it read");
     assert!(!env.path("revoked").exists());
 }
 
@@ -88,4 +88,45 @@ fn secret_that_has_changed_is_not_taken_for_the_old_one() {
 fn mistake_in_a_runbook_points_to_a_new_run() {
     let env = blocked(&[SEE, COMMAND, "{ id: tenth, run: 'echo {{outputs.see.all[9]}}', undo: none }"]);
     env.ends(1, RUN).is(1, "if you mend the runbook, start a new run");
+}
+
+const CURRENT: &str = "{ id: see, gather: { current: { command: cat HERE/current } } }";
+const HALTS: &str = "{ id: halts, require: { path: HERE/go } }";
+
+/// A run that has read the current release and run a command, and has failed before its last step.
+fn before(command: &str, last: &str) -> TestEnv {
+    let env = env(&format!("{CURRENT}, {{ id: command, run: {command}, undo: none }}, {HALTS}, {last}"));
+    env.write("current", "v2");
+    env.ends(1, RUN).is(1, "halts");
+    env.write("go", "");
+    env
+}
+
+#[test]
+fn unrelated_command_explains_no_new_reading() {
+    let command = "{ id: last, run: 'echo {{outputs.see.current}} >HERE/note', undo: none }";
+    let content = "{ id: last, file: { path: HERE/note, content: '{{outputs.see.current}}' } }";
+    for last in [command, content] {
+        let env = before("touch HERE/marker", last);
+        env.write("current", "v1");
+        env.ends(1, "resume").is(1, "New readings would change");
+        assert!(!env.path("note").exists(), "{last}");
+
+        let env = before("echo v3 >HERE/current", last);
+        env.ends(0, "resume");
+        assert_eq!(env.read("note").trim(), "v2");
+    }
+}
+
+#[test]
+fn answers_to_two_questions_count_one_after_the_other() {
+    let env = before("touch HERE/marker", "{ id: last, run: 'echo {{outputs.see.current}} >HERE/note', undo: none }");
+    let first = env.ends(0, "report @1 --output json").out;
+    let first: serde_json::Value = serde_json::from_str(&first).expect("JSON");
+    let resume = format!("resume {}", first["run"].as_str().expect("an ID"));
+    env.write("current", "v1");
+    env.ends(0, RUN);
+    let overtaken = env.ends(1, &resume);
+    let differs = env.ends(1, &format!("{resume} {}", answer(&overtaken)));
+    env.ends(0, &format!("{resume} {}", answer(&differs)));
 }

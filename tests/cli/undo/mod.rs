@@ -189,7 +189,7 @@ fn a_host_out_of_reach_is_said_and_put_back_when_it_is_there_again() {
 }
 
 #[test]
-fn what_another_run_has_done_since_cannot_be_put_back() {
+fn later_run_of_the_same_runbook_is_undone_first() {
     let env = env(STEPS);
     run(&env).is(0, "");
     let first = env.id();
@@ -200,14 +200,13 @@ fn what_another_run_has_done_since_cannot_be_put_back() {
     )
     .expect("a file");
     run(&env).is(0, "");
+    let second = env.id();
     let now = state(&env, "a");
-    let said = env.refloat(&["undo", &first, "--yes"]);
-    said.is(4, "the host no longer has the backup");
-    // a copy that is gone is not spoken of
-    assert!(said.out.contains("revert this: ") && !said.out.contains(".kept"), "{said:?}");
+    env.refloat(&["undo", &first, "--yes"]).is(4, &format!("Run {second} of this runbook has changed these hosts"));
     assert_eq!(state(&env, "a"), now);
-    env.refloat(&["undo", &env.id(), "--yes"]).is(0, "");
+    env.refloat(&["undo", &second, "--yes"]).is(0, "");
     assert!(state(&env, "a").contains(&"conf: new".to_owned()));
+    env.refloat(&["undo", &first, "--yes"]).is(0, "undone");
 }
 
 #[test]

@@ -210,7 +210,7 @@ impl<'a> Launch<'a> {
                 if !can_be_undone(&plan, &stored.state) {
                     return Ok((Exit::NothingUndone, vec!["it has no changes that can be undone".to_owned()]));
                 }
-                Ok(Box::pin(self.execute(engine.undo(plan, stored, None, takeover).await?, undone)).await)
+                Ok(Box::pin(self.execute(Box::pin(engine.undo(plan, stored, None, takeover)).await?, undone)).await)
             }
         }
     }
