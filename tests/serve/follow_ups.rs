@@ -100,8 +100,13 @@ fn a_failed_run_is_retried_skipped_and_undone() {
     state(&server, &server.start_run("ruth", "web/other"));
     assert!(shown(&server, "ruth", &run).contains("Undo…"));
 
-    // and those of one that has ended well
-    assert_eq!(exit(&server, &press(&server, &run, "resume", "skip=prove&reason=a+typo")), 0);
+    // its retry names the later one, and asks
+    let resume = press(&server, &run, "resume", "skip=prove&reason=a+typo");
+    let asked = server.wait_for(&format!("/runs/{run}"), |run| run["question"].is_object())["question"].take();
+    assert!(answer(&server, &run, asked["expects"].as_str().expect("a word")).contains("has changed web-1 since"));
+    assert_eq!(exit(&server, &resume), 0);
+
+    // a run that has ended well keeps its backups too
     team.write("web-1/config2", "old");
     state(&server, &server.start_run("ruth", "web/other"));
     assert!(shown(&server, "ruth", &run).contains("Undo…"));
