@@ -217,6 +217,10 @@ impl Operator for RemoteOperator {
         !self.served && self.local.attends(step)
     }
 
+    fn confirms_all(&self) -> bool {
+        !self.served && self.local.confirms_all()
+    }
+
     fn has_answer(&self, question: &OperatorQuestion) -> bool {
         !self.served && self.local.has_answer(question)
     }

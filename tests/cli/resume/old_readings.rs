@@ -8,7 +8,7 @@ const RUN: &str = "run r.yaml -i i.yaml";
 const SEE: &str = "{ id: see, gather: { all: { read: HERE/blocked.json, parse: json, value: result.value.ids } } }";
 const EDIT: &str =
     "{ id: free, edit: { path: HERE/blocked.json, key: ids, value: '{{outputs.see.all.filter(id => id != 1)}}' } }";
-const FILE: &str = r#"{ id: free, file: { path: HERE/blocked.json, content: '{"ids": [{{join(outputs.see.all.filter(id => id != 1))}}]}' } }"#;
+const FILE: &str = r#"{ id: free, file: { path: HERE/blocked.json, content: '{"ids": {{outputs.see.all.filter(id => id != 1)}} }' } }"#;
 
 /// A colleague adds an entry while the run waits.
 const WAIT: &str = "{ id: person, wait: { within: 1m, until: { command: sh HERE/colleague.sh } } }";

@@ -373,7 +373,7 @@ fn clock_in_a_command_asks_nothing() {
 
 /// Waits for a question that is asked again, and returns its word.
 fn new_word(run: &mut Terminal) -> String {
-    run.shows("The facts have changed");
+    run.shows("starts over");
     let prompt = run.prompt().expect("it asks again");
     prompt.split_whitespace().find(|word| word.starts_with("yes-")).expect("a word").to_owned()
 }
