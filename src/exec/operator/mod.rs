@@ -167,7 +167,7 @@ impl ExpectedAnswer {
         let is_no = ["no", "n", Self::STOP].iter().any(|word| text.trim().eq_ignore_ascii_case(word));
         match (self, self.accepts(text)) {
             (_, Ok(_)) => Ok(text.to_owned()),
-            (Self::Consent(_) | Self::Deed { .. }, _) if is_no => Ok(text.to_owned()),
+            (Self::Consent(_) | Self::Deed { .. } | Self::Answer { .. }, _) if is_no => Ok(text.to_owned()),
             (Self::Answer { default: Some(default), .. }, _) if text.is_empty() => {
                 self.accepts(default).map(|_| default.clone())
             }
@@ -374,5 +374,7 @@ mod tests {
             assert_eq!(expects.accepts(text).ok(), expected, "{expects:?} {text:?}");
         }
         assert_eq!(answer(ValueType::String, places()).words(), "one of live, trial");
+        let is_final = ["no", "tria"].map(|text| answer(ValueType::String, places()).typed(text).is_ok());
+        assert_eq!(is_final, [true, false], "a no stops, and a typo is asked again");
     }
 }
