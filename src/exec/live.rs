@@ -86,6 +86,11 @@ impl StepDriver for LiveDriver {
                     if WaitReason::at(gate, step) == WaitReason::Decision && (!is_confirmed || step.needs_approval()) {
                         Box::pin(run.judge_before_question(at, step)).await?;
                     }
+                    // work by hand is a change. Once it was asked for, it may be the reason for whatever differs
+                    let is_new = |state: &RunState| state.questions().iter().all(|asked| asked.step != step.path);
+                    if matches!(gate.wants, GateInput::Deed) && run.log.with_state(is_new) {
+                        Box::pin(run.recheck(at, step, &hosts, &[])).await?;
+                    }
                     return run.gates().pass(at, gate, step, &hosts).await;
                 }
                 StepBody::Controller(action) => run.controller(at, &**action, step, &hosts).await,

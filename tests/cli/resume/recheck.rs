@@ -607,3 +607,11 @@ fn changed_question_is_not_asked_while_a_step_has_the_old_values() {
         assert!(!said.all().contains("Delete primary") && env.path("standby").exists(), "{delete}\n{said:?}");
     }
 }
+
+#[test]
+fn nobody_is_sent_to_work_by_hand_on_a_broken_guard() {
+    let env = reversible(&[HEALTHY, WRITE, HALTS, "{ id: plug, manual: Pull the plug }", COMMAND]);
+    remove(&env, "healthy");
+    let said = env.ends(1, "resume");
+    assert!(said.all().contains("`healthy` no longer holds") && !said.all().contains("Pull the plug"), "{said:?}");
+}
