@@ -77,7 +77,10 @@ impl Run {
             };
             let private = probes.keys().zip(&readings).filter(|(_, reading)| reading.is_private);
             let private = private.map(|(name, _)| name.clone()).collect();
-            let fingerprint = found.as_ref().ok().filter(|_| step.sensitive).map(|values| self.fingerprint(values));
+            let fingerprint = match &found {
+                Ok(values) if step.sensitive => Some(self.fingerprint(values)),
+                _ => None,
+            };
             self.log.end(key, outcome, UnitOutputs { private, fingerprint, ..outputs }, millis).await?;
             Ok::<_, Halt>((found, readings))
         }))

@@ -219,7 +219,7 @@ impl<'a> Recheck<'a> {
         let view = HostValues::new(&at.scope, Some(host), None);
         let subject = Subject::of(probe, &view);
         let is_command = matches!(probe.kind, ProbeKind::Command(_));
-        let request = probe.request(&view).filter(|_| is_command).unwrap_or_default();
+        let request = if is_command { probe.request(&view).unwrap_or_default() } else { String::new() };
         let paths: Vec<&str> = match &subject {
             Subject::Path(path) => vec![path],
             _ => words(&request).filter(|word| word.starts_with('/') && !word.starts_with("/dev/")).collect(),

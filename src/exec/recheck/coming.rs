@@ -100,7 +100,9 @@ impl<'a> Recheck<'a> {
                 format!("Going on {}", side(&old)),
                 format!("A new run {}", side(&new)),
             ];
-            if let Some(path) = self.rewritten.first().filter(|_| step.path == self.step.path) {
+            if step.path == self.step.path
+                && let Some(path) = self.rewritten.first()
+            {
                 lines.push(format!("{path} has changed since it was read, and going on overwrites that."));
             }
             let text = lines.join("\n  ");

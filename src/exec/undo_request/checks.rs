@@ -43,7 +43,9 @@ impl<'a> UndoChecks<'a> {
             hosts.extend(own.map(HostName::from));
             hosts.extend(refloat_plan::asked_by([step], &plan.inventory, &scope.known_targets()));
         }
-        if let Some((step, inspect)) = self.recovery().filter(|_| !self.stopped().is_empty()) {
+        if !self.stopped().is_empty()
+            && let Some((step, inspect)) = self.recovery()
+        {
             let servers = at.scope.around(&step.path).resolve(&inspect.servers).unwrap_or_default();
             hosts.extend(servers.into_iter().map(HostName::from));
         }
@@ -65,7 +67,10 @@ impl<'a> UndoChecks<'a> {
     /// Refuses to stop servers that their cluster needs. Returns a line for the question if it cannot be read.
     pub(super) async fn keep_quorum(&self, at: &WalkPosition) -> Result<Option<String>, RunStop> {
         let stopped = self.stopped();
-        let Some((step, inspect)) = self.recovery().filter(|_| !stopped.is_empty()) else { return Ok(None) };
+        if stopped.is_empty() {
+            return Ok(None);
+        }
+        let Some((step, inspect)) = self.recovery() else { return Ok(None) };
         let at = &at.with(at.scope.around(&step.path));
         let found = match InspectionArguments::of(at, inspect, None) {
             Ok(given) => self.run.inspect(at, inspect, step, given.for_survey()).await,
