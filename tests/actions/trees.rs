@@ -60,10 +60,11 @@ fn a_failed_run_keeps_its_tree_until_it_is_discarded() {
     let bench = bench();
     let before = listing(&bench, "out");
     let fails = format!("{DELETE}  - {{ id: fails, hosts: a, run: 'false', undo: none, why: It fails. }}\n");
-    let later = "  - { id: later, hosts: a, run: uname, undo: none, why: It only reads. }\n";
+    let later = "{ id: later, hosts: a, run: uname, undo: none, why: It only reads. }";
+    bench.env.write("other.yaml", &format!("runbook: test/other\nrisk: reversible\nsteps: [ {later} ]\n"));
     let ran = bench.run(&fails);
     assert!(ran.shown.contains("/out/tree in a:") && ran.shown.contains("--discard"), "{}", ran.shown);
-    bench.run(later).well(&["changed"]);
+    bench.env.refloat(&["run", "other.yaml", "-i", "inventory.yaml"]).is(0, "changed");
     assert!(bench.env.refloat(&["doctor"]).out.contains("/out/tree in a:"));
     bench.undo(&ran).is(0, "undone");
     assert_eq!(listing(&bench, "out"), before);
