@@ -227,6 +227,7 @@ pub enum EventKind {
         pass: Vec<u32>,
     },
     /// A step ended. `reads`: the values that made its `when` false, by host (`""` without a host).
+    /// `without`: the hosts that had left a group around it, and so may have missed a part of it.
     StepClosed {
         step: String,
         phase: UnitPhase,
@@ -234,6 +235,8 @@ pub enum EventKind {
         outcome: StepOutcome,
         #[serde(default, skip_serializing_if = "RedactedJson::is_empty")]
         reads: RedactedJson,
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        without: Vec<String>,
     },
     /// Something that must still be done on a host that could not be reached.
     DutyOpened { step: String, host: String, reason: Redacted },

@@ -439,7 +439,9 @@ impl RunState {
                 let host = host.clone();
                 self.left.push(LeftHost { step, host, reason: reason.clone(), pass: pass.clone() });
             }
-            EventKind::StepClosed { step, phase, outcome, reads: _ } => self.close_step(at, step, *phase, outcome)?,
+            EventKind::StepClosed { step, phase, outcome, without, .. } => {
+                self.close_step(at, step, *phase, outcome, without)?
+            }
             EventKind::DutyOpened { step, host, reason } => self.open_duty(at, step, host, reason)?,
             EventKind::DutyClosed { step, host, by, reason, done, replaced_by } => {
                 let duty = self.owed.remove(&(step.clone(), host.clone())).map(|place| &mut self.duties[place]);
@@ -569,6 +571,7 @@ impl RunState {
         step: &str,
         phase: UnitPhase,
         how: &StepOutcome,
+        without: &[String],
     ) -> Result<(), IllegalEvent> {
         self.open_step_of(step, phase)?;
         let mut open = self.open.iter().map(|&place| &self.units[place].start.unit);
@@ -579,6 +582,7 @@ impl RunState {
             state.stage = StepStage::Closed { outcome: how.clone(), at };
             if let Some(opening) = state.now() {
                 opening.outcome = Some(how.clone());
+                opening.without = without.to_vec();
             }
         }
         Ok(())

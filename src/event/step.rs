@@ -65,6 +65,8 @@ pub struct StepOpening {
     pub spellings: BTreeMap<String, Redacted>,
     /// None: it is open, or was interrupted.
     pub outcome: Option<StepOutcome>,
+    /// The hosts that had left a group around it when it ended.
+    pub without: Vec<String>,
     /// The number of units that the run had started when it was last opened.
     pub units_before: usize,
     /// The units started in it, in order.

@@ -119,6 +119,7 @@ fn close_step(step: &str) -> EventKind {
         phase: UnitPhase::Apply,
         outcome: StepOutcome::Ok,
         reads: RedactedJson::default(),
+        without: Vec::new(),
     }
 }
 
@@ -613,13 +614,20 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
             },
             18 => {
                 let outcome = StepOutcome::Refused { reason: detailed(one) };
-                EventKind::StepClosed { step: name, phase: unit.phase, outcome, reads: RedactedJson::default() }
+                EventKind::StepClosed {
+                    step: name,
+                    phase: unit.phase,
+                    outcome,
+                    reads: RedactedJson::default(),
+                    without: Vec::new(),
+                }
             }
             19 => EventKind::StepClosed {
                 step: name,
                 phase: unit.phase,
                 outcome: StepOutcome::Changed,
                 reads: RedactedJson::default(),
+                without: Vec::new(),
             },
             20 => EventKind::DutyOpened { step: name.clone(), host: name, reason: one },
             21 => EventKind::DutyClosed {

@@ -84,7 +84,13 @@ impl History {
     }
 
     pub(super) fn close(&mut self, step: &str, phase: UnitPhase, outcome: StepOutcome) {
-        self.push(EventKind::StepClosed { step: step.to_owned(), phase, outcome, reads: RedactedJson::default() });
+        self.push(EventKind::StepClosed {
+            step: step.to_owned(),
+            phase,
+            outcome,
+            reads: RedactedJson::default(),
+            without: Vec::new(),
+        });
     }
 
     pub(super) fn start(&mut self, unit: &Unit) {

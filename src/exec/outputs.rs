@@ -269,6 +269,17 @@ pub(crate) fn named_outputs(
     named.collect()
 }
 
+/// The paths of the steps that read an output of `source`, also where they would take a null, as in `env`.
+pub(crate) fn readers(at: &WalkPosition, source: &Step) -> Vec<String> {
+    let scope = at.scope.around(&source.path);
+    let reads = |step: &&Step| {
+        step.path != source.path
+            && !step.encloses(&source.path)
+            && refloat_plan::outputs_read_by(&scope, step).contains(&source.id.value)
+    };
+    scope.book().own_steps().into_iter().filter(reads).map(|step| step.path.clone()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use secrecy::SecretString;

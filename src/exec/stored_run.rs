@@ -28,13 +28,16 @@ pub(crate) fn is_wanted(duty: &Duty, wanted: &[String]) -> bool {
     wanted.is_empty() || wanted.iter().any(|name| duty.is_called(name))
 }
 
-/// Returns the run's own end, ignoring the sessions of `refloat duty`.
+/// Returns the run's own end, ignoring the sessions of `refloat duty`. A resume that was killed has left it without one.
 fn own_end(events: &[Event]) -> Option<RunEnd> {
     let mut duty = false;
     let mut end = None;
     for event in events {
         match &event.kind {
-            EventKind::RunResumed(resumed) => duty = resumed.verb == RunTakeover::DUTY,
+            EventKind::RunResumed(resumed) => {
+                duty = resumed.verb == RunTakeover::DUTY;
+                end.take_if(|_| resumed.verb == RunTakeover::RESUME);
+            }
             EventKind::RunClosed(closed) if !duty => end = Some((**closed).clone()),
             _ => {}
         }

@@ -222,7 +222,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
                 .with(text)
                 .with_markdown(markdown)
         }
-        EventKind::StepClosed { step, phase, outcome, reads: _ } => {
+        EventKind::StepClosed { step, phase, outcome, .. } => {
             let step = format!("{step}{}", phase_words(*phase));
             Words::new(StatusMark::from(outcome), &step, "", outcome.name()).with(outcome.reason())
         }

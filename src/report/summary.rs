@@ -146,7 +146,8 @@ impl Summary {
         ];
         if let Some(step) = failed {
             let title = state.step(step, UnitPhase::Apply).map_or(step, |step| step.title.as_str());
-            sections.push(Section::heading(view.mark, if title.is_empty() { "Before the first step" } else { title }));
+            let start = if state.sessions().is_empty() { "Before the first step" } else { "Before the next step" };
+            sections.push(Section::heading(view.mark, if title.is_empty() { start } else { title }));
             sections.push(Section::indented(2, Keep::Cause, cause));
             sections.extend(self.failure(step, &view.why, state));
         }

@@ -107,7 +107,13 @@ fn step(step: &str, title: &str, why: Option<&str>, hosts: &[&str], phase: UnitP
 }
 
 fn close(step: &str, outcome: StepOutcome) -> EventKind {
-    EventKind::StepClosed { step: step.into(), phase: UnitPhase::Apply, outcome, reads: RedactedJson::default() }
+    EventKind::StepClosed {
+        step: step.into(),
+        phase: UnitPhase::Apply,
+        outcome,
+        reads: RedactedJson::default(),
+        without: Vec::new(),
+    }
 }
 
 fn unit(step: &str, host: &str, attempt: u32) -> Unit {

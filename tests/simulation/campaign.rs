@@ -22,14 +22,22 @@ pub enum Trial {
 /// The futures of a debug build are large.
 const STACK: usize = 32 << 20;
 
+const MOST_WALKS: usize = 20_000;
+/// Each story that still fails uses all its walks, and there are hundreds while one shrinks.
+const MOST_WALKS_TO_SHRINK: usize = 500;
+
 pub fn try_story(story: &Story) -> Trial {
+    try_within(story, MOST_WALKS)
+}
+
+fn try_within(story: &Story, most_walks: usize) -> Trial {
     let played = std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, || stage::play(story));
         thread.expect("a thread").join().expect("a stage that does not panic")
     });
     match played {
         Err(why) => Trial::Invalid(why),
-        Ok(history) => match judge::judge(story, &history) {
+        Ok(history) => match judge::judge(story, &history, most_walks) {
             Ok(reached) => Trial::Kept(reached),
             Err(violation) => Trial::Broken(violation, history),
         },
@@ -83,7 +91,10 @@ impl Campaign {
                     *self.rules.entry(rule).or_default() += 1;
                 }
             }
-            Trial::Broken(violation, _) => self.found.entry(violation.charge).or_default().push(seed),
+            Trial::Broken(violation, _) => {
+                println!("Seed {seed} breaks {}", violation.charge);
+                self.found.entry(violation.charge).or_default().push(seed);
+            }
         }
     }
 }
@@ -111,7 +122,9 @@ impl fmt::Display for Campaign {
 
 /// The shortest story with the same charge.
 pub fn shortest(story: &Story, charge: Charge) -> Story {
-    shrink(story, |story| matches!(try_story(story), Trial::Broken(violation, _) if violation.charge == charge))
+    let fails_within = |story: &Story, walks| matches!(try_within(story, walks), Trial::Broken(violation, _) if violation.charge == charge);
+    let quick = shrink(story, |story| fails_within(story, MOST_WALKS_TO_SHRINK));
+    if fails_within(&quick, MOST_WALKS) { quick } else { shrink(story, |story| fails_within(story, MOST_WALKS)) }
 }
 
 /// The runbook of a story, and what has happened in it.

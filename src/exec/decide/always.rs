@@ -6,7 +6,11 @@ use refloat_runbook::Step;
 
 /// The work of this place, with all that is due again in `last`, an `always` step of the group.
 pub(crate) fn due_again(state: &RunState, at: &WalkPosition, group: &Step, last: &Step) -> RedoWork {
-    let is_here = |unit: &UnitState| unit.start.unit.phase == UnitPhase::Apply && unit.pass.starts_with(&at.pass);
+    let is_here = |unit: &UnitState| {
+        unit.start.unit.phase == UnitPhase::Apply
+            && unit.pass.starts_with(&at.pass)
+            && !is_second_copy(state, group, unit)
+    };
     let units_in = |steps: &[Step]| -> Vec<(usize, &UnitState)> {
         let is_inside = |unit: &UnitState| steps.iter().any(|step| is_within(&unit.start.unit.step, &step.path));
         state.units().enumerate().filter(|(_, unit)| is_here(unit) && is_inside(unit)).collect()
@@ -27,4 +31,13 @@ pub(crate) fn due_again(state: &RunState, at: &WalkPosition, group: &Step, last:
         redo.steps.extend(last.and_inside().into_iter().map(|step| step.path.clone()));
     }
     redo
+}
+
+/// A backup that is made again after a gap does not enter its group.
+fn is_second_copy(state: &RunState, group: &Step, unit: &UnitState) -> bool {
+    let of = &unit.start.unit;
+    let before = of.previous_attempt().and_then(|before| state.unit(&before.key()));
+    before
+        .is_some_and(|before| before.pass == unit.pass && before.end.as_ref().is_some_and(|end| end.outcome.is_good()))
+        && group.and_inside().into_iter().any(|step| step.path == of.step && !step.backed_up.is_empty())
 }

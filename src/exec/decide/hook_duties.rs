@@ -72,7 +72,10 @@ impl HookDuties<'_> {
                 spellings: std::collections::BTreeMap::new(),
                 retries: false,
             };
-            [opened, EventKind::StepClosed { step, phase, outcome, reads: RedactedJson::default() }]
+            [
+                opened,
+                EventKind::StepClosed { step, phase, outcome, reads: RedactedJson::default(), without: Vec::new() },
+            ]
         });
         let moved = self.close(HookMoment::Pause, why).into_iter().chain(self.open(HookMoment::Lift, why));
         unknown.into_iter().flatten().chain(moved).collect()

@@ -68,7 +68,7 @@ impl ResumeMemory {
     }
 
     /// Whether a step has ended badly in this pass, or in a loop within it.
-    fn has_failed(&self, step: &str, pass: &[u32]) -> bool {
+    pub(crate) fn has_failed(&self, step: &str, pass: &[u32]) -> bool {
         let openings = self.state.step(step, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
         let mut here = openings.filter(|opening| opening.pass.starts_with(pass));
         here.any(|opening| opening.outcome.as_ref().is_some_and(|outcome| !outcome.is_good()))
@@ -188,7 +188,7 @@ impl ResumeMemory {
     /// Whether a step ended well and must not run again.
     pub(crate) fn stands(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> bool {
         let anew = self.again.skip.contains(&step.path) || at.redo.steps.contains(&step.path);
-        !anew && !self.retries_inside(at, step) && self.ended_well(step, &at.pass, hosts)
+        !anew && !self.has_host_to_catch_up(at, step) && self.ended_well(step, &at.pass, hosts)
     }
 
     /// Whether a step ended well in every pass within this place, and must not run again.
@@ -209,8 +209,17 @@ impl ResumeMemory {
             || self.went_on_inside(step, &at.pass)
     }
 
-    /// Whether a host is retried that failed inside a step, and so left a group around it.
-    pub(super) fn retries_inside(&self, at: &WalkPosition, step: &Step) -> bool {
+    /// Whether a host is back that has missed a part of a step, since it had left a group around it.
+    pub(super) fn has_host_to_catch_up(&self, at: &WalkPosition, step: &Step) -> bool {
+        let is_back =
+            |host: &String| self.again.retry_failed || self.state.left().iter().all(|left| left.host != *host);
+        let openings =
+            self.state.step(&step.path, UnitPhase::Apply).and_then(|known| known.openings_in(&at.pass).last());
+        openings.is_some_and(|opening| opening.without.iter().any(is_back)) || self.retries_inside(at, step)
+    }
+
+    /// The same for a host that has failed in the step itself, also in a journal that has no `without`.
+    fn retries_inside(&self, at: &WalkPosition, step: &Step) -> bool {
         let retried = |left: &LeftHost| {
             left.pass.starts_with(&at.pass)
                 && at.may_tolerate(std::slice::from_ref(&left.host))

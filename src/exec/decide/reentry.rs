@@ -81,7 +81,8 @@ impl ResumeMemory {
             return Ok(());
         };
         let is_skipped = |step: &Step| skips.reason(step).is_some();
-        let is_due = |step: &Step| !is_skipped(step) && (!self.is_finished(at, step) || self.retries_inside(at, step));
+        let is_due =
+            |step: &Step| !is_skipped(step) && (!self.is_finished(at, step) || self.has_host_to_catch_up(at, step));
         if !group.members().iter().any(is_due) || !again.goes_on() && has_to_retry(state) {
             return Ok(());
         }

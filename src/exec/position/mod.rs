@@ -187,10 +187,16 @@ impl WalkPosition {
         self.groups.iter().skip(self.outside_always).any(|group| group.has_failed())
     }
 
-    /// Whether a host has failed in an enclosing batch. In an `always` step, only a failure in that step counts.
-    pub(crate) fn has_left_batch(&self, host: &str) -> bool {
+    /// Whether a host has left an enclosing group. In an `always` step, only a failure in that step counts.
+    pub(crate) fn has_left_group(&self, host: &str) -> bool {
         let outside = if self.includes(host) { self.outside_always } else { 0 };
-        self.groups.iter().skip(outside).any(|group| group.state.lock().failed.contains_key(host))
+        self.groups.iter().skip(outside).any(|group| group.state.lock().gone.contains(host))
+    }
+
+    /// The hosts that have left an enclosing group, and so take no further step here.
+    pub(crate) fn departed(&self) -> Vec<String> {
+        let all = self.groups.iter().skip(self.outside_always).flat_map(|group| group.state.lock().gone.clone());
+        all.collect::<IndexSet<_>>().into_iter().collect()
     }
 
     pub(crate) fn without(&self, hosts: impl IntoIterator<Item = String>) -> Self {

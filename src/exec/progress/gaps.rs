@@ -57,6 +57,8 @@ struct Known {
     readings: Readings,
     /// The gate before which each guard was judged last.
     judged_before: HashMap<String, String>,
+    /// Why a repeated reading has first failed, by step and host.
+    failures: HashMap<(String, String), String>,
     /// The findings that a person has accepted, or that are older than the question which made the gap.
     settled: HashSet<String>,
 }
@@ -127,6 +129,11 @@ impl WaitGaps {
 
     pub(crate) fn keep_reading(&self, step: &str, scope: RunScope) {
         self.0.lock().readings.insert(step.to_owned(), scope);
+    }
+
+    /// The words of a failure may have a time or a count. The first ones stay, or no answer would settle its question.
+    pub(crate) fn first_failure(&self, step: &str, host: &str, why: String) -> String {
+        self.0.lock().failures.entry((step.to_owned(), host.to_owned())).or_insert(why).clone()
     }
 
     pub(crate) fn forget_readings(&self) {

@@ -82,7 +82,13 @@ impl Recheck<'_> {
         let Some(placement) = placements.first() else { return };
         let surface = &self.run.guards().surface(at, step);
         let values = probes.iter().map(|(name, probe)| async move {
-            let unknown = |error| Value::unasked(surface.failure(probe, &error, host).text);
+            let unknown = |error| {
+                Value::unasked(self.run.progress.gaps.first_failure(
+                    &step.path,
+                    host,
+                    surface.failure(probe, &error, host).text,
+                ))
+            };
             (name, surface.read(name, probe, placement).await.value.unwrap_or_else(unknown))
         });
         let values = join_all(values).await;
@@ -105,7 +111,11 @@ impl Recheck<'_> {
         };
         match found {
             Err(stop) if stop.kind == StopKind::Cancelled => return Err(stop),
-            found => keep(at, step, host, found.map(|found| found.outcome.outputs).map_err(|stop| stop.reason.text)),
+            Err(stop) => {
+                let why = self.run.progress.gaps.first_failure(&step.path, host.unwrap_or_default(), stop.reason.text);
+                keep(at, step, host, Err(why));
+            }
+            Ok(found) => keep(at, step, host, Ok(found.outcome.outputs)),
         }
         Ok(())
     }

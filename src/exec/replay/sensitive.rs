@@ -1,6 +1,7 @@
 //! Finds the sensitive values that a resumed run must ask for again, since the journal does not store them.
 
 use crate::decide::begun::goes_on_from_journal;
+use crate::outputs::readers;
 use crate::position::{RedoWork, WalkPosition, is_in_always, is_within};
 use crate::run::Run;
 use crate::stop::{HaltedStep, RunStop, StopKind};
@@ -8,7 +9,6 @@ use refloat_action::fleet::Placement;
 use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{UnitPhase, UnitState};
-use refloat_plan as plan;
 use refloat_runbook::{Gate, GateInput, Step, StepBody};
 
 impl Run {
@@ -44,15 +44,15 @@ impl Run {
         Ok(())
     }
 
-    /// Refuses to go on with another secret answer than the finished steps before this one have used.
+    /// Refuses to go on with another secret answer than this step or an earlier one has used.
     pub(crate) fn require_same_secrets(&self, at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
         let book = &self.plan.runbook;
         let is_cleanup = || book.around(step).iter().any(|group| is_in_always(group, step));
         if self.memory.is_none() || !goes_on_from_journal(at, step) || is_cleanup() {
             return Ok(());
         }
-        let earlier: Vec<&Step> = book.all_steps().into_iter().take_while(|other| other.path != step.path).collect();
-        self.find_other_secret(at, &earlier).map_or(Ok(()), |stop| {
+        let earlier = book.all_steps().into_iter().take_while(|other| other.path != step.path);
+        self.find_other_secret(at, &earlier.chain([step]).collect::<Vec<_>>()).map_or(Ok(()), |stop| {
             let again = format!("to give the first answer again: refloat resume {} --retry-failed", self.log.run());
             Err(stop.next(again).next("to use the new one in all steps, start a new run"))
         })
@@ -61,10 +61,16 @@ impl Run {
     /// The stop for the first of these steps whose change stands, and was made with another secret answer than the present one.
     pub(crate) fn find_other_secret(&self, at: &WalkPosition, steps: &[&Step]) -> Option<RunStop> {
         let state = &self.memory.as_ref()?.state;
-        let mut sources = steps.iter().filter(|source| source.sensitive && matches!(source.body, StepBody::Gate(_)));
-        sources.find_map(|source| {
-            let readers = readers(at, source);
-            let units = state.standing().filter(|unit| readers.contains(&unit.start.unit.step));
+        let (known, unknown): (Vec<&Step>, Vec<&Step>) =
+            steps.iter().filter(|source| source.sensitive).partition(|source| has_outputs(at, source));
+        // a secret that no coming step needs was not asked again, and its absence is no other answer
+        let incomparable: Vec<String> = unknown.into_iter().flat_map(|source| readers(at, source)).collect();
+        known.into_iter().filter(|source| matches!(source.body, StepBody::Gate(_))).find_map(|source| {
+            let mut readers = readers(at, source);
+            readers.retain(|reader| !incomparable.contains(reader));
+            // a failure may have come from a wrong answer
+            let has_failed = |unit: &UnitState| unit.end.as_ref().is_some_and(|end| end.outcome.failure().is_some());
+            let units = state.standing().filter(|unit| readers.contains(&unit.start.unit.step) && !has_failed(unit));
             let mut units =
                 units.filter_map(|unit| Some((steps.iter().find(|step| step.path == unit.start.unit.step)?, unit)));
             let (reader, _) = units.find(|(reader, unit)| self.renders_differently(at, reader, unit))?;
@@ -104,11 +110,8 @@ impl Run {
     }
 }
 
-/// The paths of the steps that read an output of `source`, also where they would take a null, as in `env`.
-fn readers(at: &WalkPosition, source: &Step) -> Vec<String> {
-    let scope = at.scope.around(&source.path);
-    let reads = |step: &&Step| {
-        !is_within(&source.path, &step.path) && plan::outputs_read_by(&scope, step).contains(&source.id.value)
-    };
-    scope.book().own_steps().into_iter().filter(reads).map(|step| step.path.clone()).collect()
+/// Whether this process has the outputs of a sensitive step.
+fn has_outputs(at: &WalkPosition, source: &Step) -> bool {
+    let outputs = at.scope.around(&source.path).outputs_by_host(&source.id.value);
+    !outputs.is_empty() && outputs.values().all(|value| value.gap().is_none())
 }

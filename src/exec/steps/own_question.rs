@@ -27,6 +27,8 @@ impl Run {
         if is_exempt || !self.plan.runbook.needs_consent(step) || is_agreed() {
             return Ok(());
         }
+        // a resumed branch that waits for the turn must not hold up the one that has it
+        self.may_start(at, step).await?;
         // parallel branches wait for one answer; a backup that is made again has the turn already, and has left above
         let _turn = self.progress.rechecking.lock().await;
         if is_agreed() {

@@ -258,7 +258,7 @@ impl Undoer<'_> {
         };
         let path = step.path.clone();
         let reads = RedactedJson::default();
-        let closed = EventKind::StepClosed { step: path, phase: UnitPhase::Undo, outcome, reads };
+        let closed = EventKind::StepClosed { step: path, phase: UnitPhase::Undo, outcome, reads, without: Vec::new() };
         self.log.write([closed]).await
     }
 

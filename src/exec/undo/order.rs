@@ -271,10 +271,14 @@ fn parts<'a>(state: &RunState, step: &'a Step, only: Option<&[String]>, undone: 
     }
     let mut all = Vec::new();
     for ((item, placement), mut units) in places {
-        // a retry may move a host to another batch, and then has the same turn
-        let is_one_of_many = units
-            .windows(2)
-            .any(|pair| pair[0].pass != pair[1].pass && pair[0].end.as_ref().is_some_and(|end| end.outcome.is_good()));
+        // a retry may move a failed host to another batch of its own group, where it has the same turn
+        let is_outside = || {
+            let mut groups = state.steps().filter(|group| is_within(&step.path, &group.step));
+            groups.any(|group| !group.hosts.is_empty() && !group.is_about(&placement.subject))
+        };
+        let has_had_turn =
+            |unit: &UnitState| unit.end.as_ref().is_some_and(|end| end.outcome.is_good()) || is_outside();
+        let is_one_of_many = units.windows(2).any(|pair| pair[0].pass != pair[1].pass && has_had_turn(pair[0]));
         units.retain(|unit| state.is_undone(&unit.start.unit) == undone);
         for turn in units.chunk_by(|one, next| !is_one_of_many || one.pass == next.pass) {
             if turn.iter().any(|unit| unit.may_have_had_an_effect()) {

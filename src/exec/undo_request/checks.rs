@@ -64,7 +64,7 @@ impl<'a> UndoChecks<'a> {
         Ok(doubts)
     }
 
-    /// Refuses to stop servers that their cluster needs. Returns a line for the question if it cannot be read.
+    /// Refuses to stop servers that their cluster needs. Returns a doubt if it cannot be read.
     pub(super) async fn keep_quorum(&self, at: &WalkPosition) -> Result<Option<String>, RunStop> {
         let stopped = self.stopped();
         if stopped.is_empty() {

@@ -294,9 +294,10 @@ impl UndoRequest<'_> {
         }
         let Some(newest) = backs.first() else { return Ok(Left::new()) };
         let checks = UndoChecks::new(self.run, &backs, end);
-        let mut question = self.question(at, state, &backs, &left);
-        question.message.extend(Box::pin(checks.keep_quorum(at)).await?.map(|line| format!("\n{line}")));
-        let doubts = Box::pin(checks.doubts(at)).await?;
+        let question = self.question(at, state, &backs, &left);
+        let unread = Box::pin(checks.keep_quorum(at)).await?;
+        let mut doubts = Box::pin(checks.doubts(at)).await?;
+        doubts.extend(unread.map(|line| ("quorum".to_owned(), line)));
         let gaps = self.run.progress.gaps.count();
         self.gates.confirm(at, &self.with_doubts(question, &doubts), newest.step).await?;
         if self.run.progress.gaps.count() > gaps {

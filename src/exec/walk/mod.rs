@@ -18,7 +18,7 @@ use crate::decide::begun::{goes_on_from_journal, open_units};
 use crate::decide::looks;
 use crate::decide::skip::SkipCause;
 use crate::evidence;
-use crate::outputs::{self, nobody_picked};
+use crate::outputs::{self, nobody_picked, readers};
 use crate::position::branch::sibling_failed;
 use crate::position::group::{EnteredGroup, FailureTally};
 use crate::position::loops::{hosts_with, ids_within};
@@ -156,7 +156,9 @@ impl Run {
             let unwanted = matches!(&ended, Ok(StepSuccess::Skipped(SkipCause::WhenFalse)));
             let reads =
                 if unwanted { evidence::read_when(self.redactor(), at, step, &own) } else { RedactedJson::default() };
-            let closed = EventKind::StepClosed { step: step.path.clone(), phase: UnitPhase::Apply, outcome, reads };
+            let without = if has_parts(step) { at.departed() } else { Vec::new() };
+            let closed =
+                EventKind::StepClosed { step: step.path.clone(), phase: UnitPhase::Apply, outcome, reads, without };
             self.record([closed]).await.map_err(|error| here(error.into()))?;
         }
         match ended {
@@ -170,6 +172,9 @@ impl Run {
         let Some(memory) = self.memory.as_ref().filter(|memory| memory.stands(at, step, hosts)) else {
             return Ok(false);
         };
+        if self.is_retried_for_reader(at, step) {
+            return Ok(false);
+        }
         let is_needed = self.is_needed_again(at, step);
         let is_gather = matches!(step.body, StepBody::Gather(_));
         if is_needed && !is_gather || !at.late && looks::follows_last_looks(&memory.state, &step.path) {
@@ -180,6 +185,14 @@ impl Run {
             Box::pin(self.gather_secrets_again(at, step)).await?;
         }
         Ok(true)
+    }
+
+    /// Whether a step has tolerated a failure, and a later one has failed for want of that output.
+    fn is_retried_for_reader(&self, at: &WalkPosition, step: &Step) -> bool {
+        let Some(memory) = self.memory.as_ref().filter(|memory| memory.again.retry_failed) else { return false };
+        let has_lost_host = |source: &&Step| memory.state.left().iter().any(|left| left.step == source.path);
+        let mut sources = step.and_inside().into_iter().filter(has_lost_host);
+        sources.any(|source| readers(at, source).iter().any(|reader| memory.has_failed(reader, &at.pass)))
     }
 
     /// Keeps the run from passing a step in which a unit has no outcome. Later steps would build on work that may still run.
@@ -272,7 +285,7 @@ impl Run {
                     |unit: &Unit| is_within(&unit.step, &step.path) && unit.item == Some(index) && unit.host() == host;
                 self.log.with_state(|state| state.open_units().any(|unit| is_it(&unit.start.unit)))
             };
-            meant.retain(|host| !at.has_left_batch(host) || is_at_work(host));
+            meant.retain(|host| !at.has_left_group(host) || is_at_work(host));
             let item = at.of_item(items);
             if index > 0
                 && let Err(stop) = self.may_continue(&item, step, &meant).await
@@ -473,6 +486,12 @@ impl Run {
         }
         Ok(Wanted::Yes(reached))
     }
+}
+
+/// Whether a host that fails elsewhere can miss a part of a step: a member, or a later item, round, batch or wave.
+fn has_parts(step: &Step) -> bool {
+    let has_turns = step.flow.has_items() || step.flow.rolling.is_some() || step.flow.parallel.is_some();
+    !step.members().is_empty() || has_turns && !matches!(step.body, StepBody::Gate(_))
 }
 
 /// Converts items to their recorded form: a list of maps by host.

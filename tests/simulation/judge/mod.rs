@@ -70,12 +70,12 @@ pub struct Reached {
     pub rules: BTreeSet<Rule>,
 }
 
-pub fn judge(story: &Story, history: &History) -> Result<Reached, Violation> {
+pub fn judge(story: &Story, history: &History, most_walks: usize) -> Result<Reached, Violation> {
     let mut reached = Reached::default();
     checks::check_processes(history)?;
     let own = history.processes.iter().filter(|process| !process.is_colleague && !process.run.is_empty());
     for run in own.map(|process| &process.run).collect::<BTreeSet<_>>() {
-        let Reached { constructs, rules } = reference::explain(story, history, run)?;
+        let Reached { constructs, rules } = reference::explain(story, history, run, most_walks)?;
         reached.constructs.extend(constructs);
         reached.rules.extend(rules);
     }

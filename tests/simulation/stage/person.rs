@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use refloat_base::BoxFuture;
-use refloat_event::{EventKind, UnitPhase, Verdict};
+use refloat_event::{EventKind, QuestionKind, UnitPhase, Verdict};
 use refloat_exec::{ApproverCalls, ExpectedAnswer, MarkedOutcome, Operator, OperatorQuestion, OperatorReply};
 use refloat_runbook::Approvers;
 use tokio::time::sleep;
@@ -19,6 +19,9 @@ pub const TOKEN: &str = "token-hunter2";
 pub const PASSPHRASES: [&str; 2] = ["passphrase-one", "passphrase-two"];
 
 const MOST_COMMANDS: usize = 8;
+
+/// In one process. The world moves less often in any story.
+const MOST_RECHECKS: usize = 20;
 
 /// Longer than any wait that refloat calls short.
 const THINKING: Duration = Duration::from_mins(2);
@@ -217,6 +220,9 @@ impl Person {
     fn read(&self, question: &OperatorQuestion) -> Option<usize> {
         let mut state = self.stage.state.lock();
         state.alive.get(&self.process)?;
+        let added =
+            state.history.questions.iter().filter(|it| it.process == self.process && it.kind == QuestionKind::Recheck);
+        assert!(added.count() < MOST_RECHECKS, "it asks without end");
         let asked = state.note(format!("? {:?} at {}: {}", question.kind, question.step, question.message));
         state.history.questions.push(Question {
             process: self.process,

@@ -65,8 +65,10 @@ impl<'a> Walk<'a> {
         inside.left_out.extend(self.frames.iter().skip(place.outside_always.unwrap_or(0)).flat_map(|it| &it.gone));
         let last_always =
             self.units_in(step.always(), &inside).map(|unit| self.history.commands[unit.command].began).max();
-        if last_always.is_some() && self.cannot_repeat(step, &inside) && !self.is_finished(step, place) && self.guess()
-        {
+        let has_failure =
+            self.units_in(step.members(), &inside).any(|it| !self.history.commands[it.command].fate.is_done());
+        let is_open = has_failure || !self.is_finished(step, place);
+        if last_always.is_some() && self.cannot_repeat(step, &inside) && is_open && self.guess() {
             return Err(Halt::Refused);
         }
         let counts_hosts = step.keys.rolling.is_some() || step.keys.tolerate.is_some();

@@ -1,45 +1,41 @@
-//! Goes through all sequences of guesses, one for each walk.
+//! The guesses of one walk, and the walks that differ from it in one more guess.
 
 #[derive(Default)]
 pub struct Guesses {
-    /// Each guess of this walk, and the number of its alternatives.
-    made: Vec<(usize, usize)>,
-    used: usize,
+    /// The first guesses. All later ones are 0.
+    given: Vec<usize>,
+    /// The number of alternatives of each guess so far.
+    counts: Vec<usize>,
 }
 
 impl Guesses {
     /// A number below `count`; 0 in the first walk.
     pub fn among(&mut self, count: usize) -> usize {
-        if self.used == self.made.len() {
-            self.made.push((0, count));
-        }
-        self.used += 1;
-        self.made[self.used - 1].0
+        self.counts.push(count);
+        self.given.get(self.counts.len() - 1).copied().unwrap_or(0)
     }
 
-    /// Prepares the next walk. False if all were tried.
-    pub fn try_next(&mut self) -> bool {
-        self.used = 0;
-        while let Some((guess, count)) = self.made.pop() {
-            if guess + 1 < count {
-                self.made.push((guess + 1, count));
-                return true;
-            }
-        }
-        false
+    /// Each way to change one of the guesses that were not given.
+    pub fn variations(&self) -> impl Iterator<Item = Self> {
+        let open = self.counts.iter().enumerate().skip(self.given.len());
+        open.flat_map(|(position, count)| (1..*count).map(move |guess| (position, guess))).map(|(position, guess)| {
+            let mut given = self.given.clone();
+            given.resize(position, 0);
+            given.push(guess);
+            Self { given, counts: Vec::new() }
+        })
     }
 }
 
 #[test]
 fn every_sequence_comes_once() {
-    let mut guesses = Guesses::default();
+    let mut open = vec![Guesses::default()];
     let mut all = Vec::new();
-    loop {
+    while let Some(mut guesses) = open.pop() {
         let first = guesses.among(3);
         all.push((first, (first == 1).then(|| guesses.among(2))));
-        if !guesses.try_next() {
-            break;
-        }
+        open.extend(guesses.variations());
     }
+    all.sort_unstable();
     assert_eq!(all, [(0, None), (1, Some(0)), (1, Some(1)), (2, None)]);
 }

@@ -64,3 +64,10 @@ pub struct Memory {
     pub skipped: BTreeSet<Id>,
     pub reached: Reached,
 }
+
+impl Memory {
+    /// All that decides how later processes are walked.
+    pub fn without_reached(&self) -> Self {
+        Self { reached: Reached::default(), ..self.clone() }
+    }
+}

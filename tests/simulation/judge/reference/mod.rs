@@ -16,7 +16,9 @@ mod steps;
 mod undo;
 mod walk;
 
-use std::collections::HashSet;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashSet};
+use std::rc::Rc;
 
 use super::{Reached, Violation};
 use crate::stage::history::History;
@@ -25,57 +27,73 @@ use guess::Guesses;
 use memory::Memory;
 use walk::Walk;
 
-/// What so many walks cannot explain counts against refloat.
-const MOST_WALKS: usize = 5_000;
+/// How much a walk has explained: the processes before its own, then the commands and questions of that.
+type Progress = (usize, Reverse<usize>);
 
-pub fn explain(story: &Story, history: &History, run: &str) -> Result<Reached, Violation> {
+/// A walk to try.
+struct Candidate {
+    /// The number of the run's processes before its own.
+    position: usize,
+    memory: Rc<Memory>,
+    guesses: Guesses,
+    /// The most that the walks which led to it have explained.
+    best: Progress,
+    /// The number of guesses that were changed since, in vain.
+    detours: usize,
+}
+
+impl Candidate {
+    fn first(position: usize, memory: Memory) -> Self {
+        let best = (position, Reverse(usize::MAX));
+        Self { position, memory: Rc::new(memory), guesses: Guesses::default(), best, detours: 0 }
+    }
+}
+
+/// The walks to try, the most promising first.
+#[derive(Default)]
+struct Queue {
+    open: BTreeMap<(usize, Reverse<Progress>, Reverse<usize>), Candidate>,
+    added: usize,
+}
+
+impl Queue {
+    fn add(&mut self, candidate: Candidate) {
+        self.added += 1;
+        self.open.insert((candidate.detours, Reverse(candidate.best), Reverse(self.added)), candidate);
+    }
+}
+
+/// What `most_walks` cannot explain counts against refloat.
+pub fn explain(story: &Story, history: &History, run: &str, most_walks: usize) -> Result<Reached, Violation> {
     // a run that starts over is a new one from there on; `checks` sees to it that nothing was changed before
     let start = history.started_over(run);
     let counts = |index: &usize| history.processes[*index].run == run && Some(history.processes[*index].ended) > start;
-    let processes = (0..history.processes.len()).filter(counts).collect();
-    let mut search = Search { story, history, processes, tried: HashSet::new(), walks: 0, furthest: None };
-    match search.explain_from(0, &Memory::default()) {
-        Some(memory) => Ok(memory.reached),
-        None => Err(search.furthest.expect("a failed walk").1),
-    }
-}
-
-struct Search<'a> {
-    story: &'a Story,
-    history: &'a History,
-    /// Those of the run, by their index in the history.
-    processes: Vec<usize>,
-    /// The memories with which each process was walked.
-    tried: HashSet<(usize, Memory)>,
-    walks: usize,
-    /// The violation of the walk that explained most: its process, and the moment up to which it has explained that.
-    furthest: Option<((usize, usize), Violation)>,
-}
-
-impl Search<'_> {
-    fn explain_from(&mut self, position: usize, memory: &Memory) -> Option<Memory> {
-        let Some(&process) = self.processes.get(position) else { return Some(memory.clone()) };
-        if !self.tried.insert((position, memory.clone())) {
-            return None;
-        }
-        let mut guesses = Guesses::default();
-        while self.walks < MOST_WALKS {
-            self.walks += 1;
-            let mut walk = Walk::new(self.story, self.history, process, memory.clone(), &mut guesses);
-            let ended = walk.whole_process();
-            let progress = (position, walk.first_unexplained());
-            let after = walk.memory;
-            match ended {
-                Ok(()) if let Some(last) = self.explain_from(position + 1, &after) => return Some(last),
-                Err(violation) if self.furthest.as_ref().is_none_or(|(best, _)| progress > *best) => {
-                    self.furthest = Some((progress, violation));
-                }
-                _ => {}
+    let processes: Vec<usize> = (0..history.processes.len()).filter(counts).collect();
+    let mut queue = Queue::default();
+    queue.add(Candidate::first(0, Memory::default()));
+    let mut seen = HashSet::new();
+    let mut furthest: Option<(Progress, Violation)> = None;
+    for _ in 0..most_walks {
+        let Some((_, Candidate { position, memory, mut guesses, best, detours })) = queue.open.pop_first() else {
+            break;
+        };
+        let Some(&process) = processes.get(position) else { return Ok(memory.reached.clone()) };
+        let mut walk = Walk::new(story, history, process, Memory::clone(&memory), &mut guesses);
+        let ended = walk.whole_process();
+        let progress = (position, Reverse(walk.commands.len() + walk.questions.len()));
+        match ended {
+            Ok(()) if seen.insert((position, walk.memory.without_reached())) => {
+                queue.add(Candidate::first(position + 1, walk.memory));
             }
-            if !guesses.try_next() {
-                break;
+            Err(violation) if furthest.as_ref().is_none_or(|(best, _)| progress > *best) => {
+                furthest = Some((progress, violation));
             }
+            _ => {}
         }
-        None
+        let detours = if progress > best { 1 } else { detours + 1 };
+        for guesses in guesses.variations() {
+            queue.add(Candidate { position, memory: Rc::clone(&memory), guesses, best: best.max(progress), detours });
+        }
     }
+    Err(furthest.expect("a failed walk").1)
 }

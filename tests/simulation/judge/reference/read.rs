@@ -22,10 +22,10 @@ pub enum Output {
 impl Walk<'_> {
     /// The host whose output of a step counts for this one.
     pub fn source(&self, of: Id, host: Option<Host>) -> Option<Host> {
-        let step = self.step(of);
-        match step.keys.hosts {
-            _ if matches!(step.body, Body::Choose(_) | Body::AskSecret) => None,
-            Some(Selector::One(only)) => Some(only),
+        let around = self.story.book.all_steps().into_iter().filter(|step| step.contains(of));
+        match self.resolve(around.filter_map(|step| step.keys.hosts).next_back())[..] {
+            _ if matches!(self.step(of).body, Body::Choose(_) | Body::AskSecret) => None,
+            [only] => Some(only),
             _ => host,
         }
     }
@@ -98,7 +98,9 @@ impl Walk<'_> {
     /// Whether a guard holds on a host. In a finished step, one that has held stands.
     fn guard_holds(&mut self, step: &Step, key: GuardKey, host: Host, place: &Place<'_>, now: bool) -> bool {
         let has_held = self.memory.held.contains(&(place.turn(step.id, Some(host)), key));
-        if has_held && (self.is_finished(step, place) || !now && !self.guess()) {
+        // an undo may have taken away what a step has found in place
+        let is_judged_anew = key == GuardKey::DoneBefore && place.redo > Redo::Nothing && self.may_have_undone();
+        if has_held && (self.is_finished(step, place) && !is_judged_anew || !now && !self.guess()) {
             return true;
         }
         now && !self.may_be_silent(step, host)

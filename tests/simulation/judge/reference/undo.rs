@@ -7,8 +7,8 @@ use super::memory::{Turn, UndoState, Unit};
 use super::walk::{Flow, Halt, Walk};
 use crate::judge::Rule;
 use crate::stage::commands::Verb;
-use crate::stage::history::Exit;
-use crate::story::book::{Body, Host, Id};
+use crate::stage::history::{Command, Exit};
+use crate::story::book::{Body, Host, Id, OnFailure, Rerun};
 
 impl Walk<'_> {
     pub fn undo_on_request(&mut self) -> Flow {
@@ -63,6 +63,11 @@ impl Walk<'_> {
         self.processes().any(|process| !process.troubled.is_empty() || process.interrupted.is_some())
     }
 
+    pub fn may_have_undone(&self) -> bool {
+        let book = &self.story.book;
+        book.undoes_on_failure || book.all_steps().iter().any(|step| step.keys.on_failure == Some(OnFailure::Undo))
+    }
+
     fn can_undo(&self, unit: &Unit) -> bool {
         let step = self.step(self.history.commands[unit.command].line.step);
         unit.undo != UndoState::Undone && matches!(&step.body, Body::Change(change) if change.has_undo)
@@ -101,10 +106,13 @@ impl Walk<'_> {
                 let line = &commands[unit.command].line;
                 self.commands.iter().position(|it| commands[*it].line.effect() == line.effect()).unwrap_or(usize::MAX)
             };
-            let free = due
-                .iter()
-                .enumerate()
-                .filter(|(_, (_, it))| commands[it.command].ended > commands[newest.command].began);
+            // a later attempt may have been recorded, and have found its host away
+            let may_be_newer = |command: &Command| {
+                self.was_troubled(command.host)
+                    && self.step(command.line.step).change().is_some_and(|it| it.rerun == Rerun::Retried)
+            };
+            let is_free = |command: &Command| command.ended > commands[newest.command].began || may_be_newer(command);
+            let free = due.iter().enumerate().filter(|(_, (_, it))| is_free(&commands[it.command]));
             let (position, _) = free.min_by_key(|(_, (_, unit))| next_revert(unit)).expect("the newest");
             let (turn, unit) = due.remove(position);
             self.undo_unit(turn, *unit)?;

@@ -272,6 +272,15 @@ impl<'a> Walk<'a> {
             || self.process.met_lock
             || self.processes().any(|process| !process.troubled.is_empty())
             || self.own_questions().any(|question| question.answer.is_none())
+            || self.has_two_secrets()
+    }
+
+    fn has_two_secrets(&self) -> bool {
+        let own = |question: &&Question| {
+            question.process <= self.index && self.history.processes[question.process].run == self.process.run
+        };
+        let answers = || self.history.questions.iter().filter(own).filter_map(|question| question.answer.as_deref());
+        person::PASSPHRASES.iter().all(|secret| answers().any(|answer| answer == *secret))
     }
 
     /// Takes the next command of a step on a host. It must start after all that it has to wait for.
