@@ -47,7 +47,6 @@ impl StepDriver for LiveDriver {
             if !matches!(step.body, StepBody::Controller(_)) || !run.log.with_state(has_values) {
                 run.progress.gaps.runs(&step.path);
             }
-            run.require_same_secrets(at, step)?;
             run.ask_before_skipping_owed_work(at, step).await?;
             run.note_pause(at, step).await?;
             run.mark_logs(at, step).await

@@ -1,5 +1,7 @@
 //! Decides whether an `always` step runs again: a resume has done more work in its group since it ran.
 
+use std::sync::Arc;
+
 use crate::position::{RedoWork, WalkPosition, is_within};
 use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_runbook::Step;
@@ -8,7 +10,7 @@ use refloat_runbook::Step;
 pub(crate) fn due_again(state: &RunState, at: &WalkPosition, group: &Step, last: &Step) -> RedoWork {
     let is_here = |unit: &UnitState| {
         unit.start.unit.phase == UnitPhase::Apply
-            && unit.pass.starts_with(&at.pass)
+            && (unit.pass.starts_with(&at.pass) || has_moved_here(at, unit))
             && !is_second_copy(state, group, unit)
     };
     let units_in = |steps: &[Step]| -> Vec<(usize, &UnitState)> {
@@ -40,4 +42,13 @@ fn is_second_copy(state: &RunState, group: &Step, unit: &UnitState) -> bool {
     before
         .is_some_and(|before| before.pass == unit.pass && before.end.as_ref().is_some_and(|end| end.outcome.is_good()))
         && group.and_inside().into_iter().any(|step| step.path == of.step && !step.backed_up.is_empty())
+}
+
+/// A retry may bring a host back into a group, and so move the others to later batches.
+fn has_moved_here(at: &WalkPosition, unit: &UnitState) -> bool {
+    let of = &unit.start.unit;
+    let is_in_batch = |batch: &Arc<[String]>| batch.iter().any(|host| host == of.host());
+    !at.batches.is_empty()
+        && at.batches.iter().all(is_in_batch)
+        && at.scope.index().is_none_or(|index| of.item == Some(index))
 }

@@ -29,7 +29,8 @@ fn is_undone<'a>(state: &RunState, work: impl Iterator<Item = &'a Work<'a>>) -> 
 impl ResumeMemory {
     /// The hosts for which the steps of a group or `use` were opened, if an earlier process has left it half done.
     pub(crate) fn half_done(&self, at: &WalkPosition, group: &Step) -> Option<Vec<String>> {
-        if !goes_on_from_journal(at, group) || group.members().is_empty() || self.is_finished(at, group) {
+        let is_over = || self.is_finished(at, group) && !self.has_host_to_catch_up(at, group);
+        if !goes_on_from_journal(at, group) || group.members().is_empty() || is_over() {
             return None;
         }
         let state = &self.state;

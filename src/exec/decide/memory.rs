@@ -200,11 +200,19 @@ impl ResumeMemory {
         here.peek().is_some() && here.all(|opening| self.ended_well(step, &opening.pass, &opening.hosts))
     }
 
-    /// Whether a finished round has work left: a unit without an outcome, or a tolerated failure that is now retried or skipped.
+    /// Whether a finished round has work left: a unit without an outcome, a repetition that has failed, or a tolerated failure
+    /// that is now retried or skipped.
     pub(crate) fn reopens_round(&self, at: &WalkPosition, step: &Step) -> bool {
-        let mut open =
-            self.state.open_units().map(|unit| &unit.start.unit).filter(|unit| unit.phase == UnitPhase::Apply);
-        open.any(|unit| is_within(&unit.step, &step.path) && unit.item == at.scope.index())
+        let is_unfinished = |unit: &UnitState| {
+            let of = &unit.start.unit;
+            let has_left = || self.state.left().iter().any(|left| left.host == of.host());
+            let last = self.state.last_attempt(of).and_then(|last| last.end.as_ref());
+            of.phase == UnitPhase::Apply
+                && of.item == at.scope.index()
+                && is_within(&of.step, &step.path)
+                && last.is_none_or(|end| !end.outcome.is_good() && of.step == step.path && !has_left())
+        };
+        self.state.units().any(is_unfinished)
             || self.again.goes_on() && self.has_failed_inside(&step.path, &at.pass)
             || self.went_on_inside(step, &at.pass)
     }

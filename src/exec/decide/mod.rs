@@ -11,6 +11,7 @@ pub(crate) mod holds;
 pub(crate) mod hook_duties;
 pub(crate) mod looks;
 pub(crate) mod memory;
+pub(crate) mod outdated;
 mod reentry;
 mod retry;
 pub(crate) mod rounds;

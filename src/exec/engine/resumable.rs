@@ -6,7 +6,7 @@ use crate::stored_run::{StoredRun, is_wanted};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Duty, RunHeader, RunMode, RunState, Verdict};
+use refloat_event::{Duty, RunHeader, RunMode, RunState, UnitState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{Journal, RunStatus, RunSummary};
 
@@ -89,13 +89,15 @@ type Changed = HashMap<String, (Timestamp, RunId)>;
 /// The hosts of a run that other runs have changed after it. A run that started later counts as later whatever the
 /// clock says, unless this one was resumed since.
 fn changed_since(of: &RunState, others: &[RunSummary]) -> Changed {
-    let ours = changed(of);
+    let mut ours = changed(of.units());
+    // a start without an end may have come after a takeover, and never reached its host
+    ours.extend(changed(of.units().filter(|unit| unit.end.is_some())));
     let run = &of.header().run;
     let went_on = !of.sessions().is_empty();
     let mut since = Changed::new();
     for other in others.iter().filter(|other| other.run() != run) {
         let began_later = !went_on && other.run() > run;
-        for (host, at) in changed(&other.state) {
+        for (host, at) in changed(other.state.units()) {
             let later = ours.get(host).is_some_and(|ours| began_later || at > *ours);
             if later && since.get(host).is_none_or(|(known, _)| at > *known) {
                 since.insert(host.to_owned(), (at, other.run().clone()));
@@ -105,10 +107,9 @@ fn changed_since(of: &RunState, others: &[RunSummary]) -> Changed {
     since
 }
 
-/// The hosts that a run may have changed, with the start of its last change.
-fn changed(state: &RunState) -> HashMap<&str, Timestamp> {
-    let units = state.units().filter(|unit| unit.is_change());
-    let hosts = units.flat_map(|unit| {
+/// The hosts that these units may have changed, with the start of the last change.
+fn changed<'a>(units: impl Iterator<Item = &'a UnitState>) -> HashMap<&'a str, Timestamp> {
+    let hosts = units.filter(|unit| unit.is_change()).flat_map(|unit| {
         let of = &unit.start.unit;
         [of.about.as_deref(), of.on.as_deref()].into_iter().flatten().map(|host| (host, unit.started))
     });

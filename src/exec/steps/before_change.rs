@@ -9,8 +9,9 @@ use refloat_action::RerunEffect;
 use refloat_base::ids::UnitKey;
 use refloat_runbook::Step;
 
-/// In their order. Those that wait for a person come first, since a wait makes each earlier reading old.
-const CHECKS: [Check; 9] = [
+/// In their order. Those that wait for a person come before those that ask a host, since a wait makes each earlier reading old.
+const CHECKS: [Check; 10] = [
+    Check::SameSecrets,
     Check::Consent,
     Check::Approval,
     Check::Evidence,
@@ -24,6 +25,8 @@ const CHECKS: [Check; 9] = [
 
 #[derive(Clone, Copy, Debug)]
 enum Check {
+    /// A resume asks for a secret again, and half of the hosts must not get another.
+    SameSecrets,
     /// A destructive run needs a yes, also if no gate of its runbook has asked for one.
     Consent,
     /// A server may require approvers, whatever the runbook says.
@@ -67,6 +70,7 @@ impl Run {
         let keys: Vec<UnitKey> = starting.iter().map(|attempt| attempt.unit.key()).collect();
         for check in CHECKS.into_iter().filter(|check| check.applies_to(effect)) {
             match check {
+                Check::SameSecrets => self.require_same_secrets(at, step)?,
                 Check::Consent => Box::pin(self.require_consent(at, step)).await?,
                 Check::Approval => Box::pin(self.gates().approve_first_change(at, step)).await?,
                 Check::Evidence => Box::pin(self.recheck(at, step, &hosts, &keys)).await?,

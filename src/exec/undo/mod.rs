@@ -156,6 +156,10 @@ impl Undoer<'_> {
         let why: Vec<String> = left.iter().map(|(host, why)| format!("{host}: {why}")).collect();
         stop.kind = StopKind::Unknown;
         stop.reason.text = format!("{}; not everything could be undone: {}", stop.reason, why.join("; "));
+        if stop.reason.code == Some(ReasonCode::ServiceStarted) {
+            // its advice is a new run, which must wait for the undo
+            stop.next.clear();
+        }
         stop.next.push(format!("when that is fixed, to undo the rest: refloat undo {}", self.log.run()));
         stop.next.push("or by hand, in this order:".to_owned());
         stop.next.extend(by_hand);
@@ -179,7 +183,7 @@ impl Undoer<'_> {
                     Ok(()) => {}
                     Err(Halt::Stop(_)) => drop(left.insert(
                         subject.clone(),
-                        "its service must be stopped first. Finish this undo before a new run".to_owned(),
+                        "its service must be stopped first, and Puppet or the like paused. Finish this undo before a new run".to_owned(),
                     )),
                     Err(Halt::Journal(error)) => return Err(error),
                 }

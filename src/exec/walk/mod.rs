@@ -16,9 +16,10 @@ use tracing::{Instrument as _, debug_span};
 use crate::cancel::CancelLevel;
 use crate::decide::begun::{goes_on_from_journal, open_units};
 use crate::decide::looks;
+use crate::decide::outdated::{has_outdated_when, is_retried_for_reader};
 use crate::decide::skip::SkipCause;
 use crate::evidence;
-use crate::outputs::{self, nobody_picked, readers};
+use crate::outputs::{self, nobody_picked};
 use crate::position::branch::sibling_failed;
 use crate::position::group::{EnteredGroup, FailureTally};
 use crate::position::loops::{hosts_with, ids_within};
@@ -172,7 +173,7 @@ impl Run {
         let Some(memory) = self.memory.as_ref().filter(|memory| memory.stands(at, step, hosts)) else {
             return Ok(false);
         };
-        if self.is_retried_for_reader(at, step) {
+        if is_retried_for_reader(memory, at, step) || self.log.with_state(|state| has_outdated_when(state, at, step)) {
             return Ok(false);
         }
         let is_needed = self.is_needed_again(at, step);
@@ -185,14 +186,6 @@ impl Run {
             Box::pin(self.gather_secrets_again(at, step)).await?;
         }
         Ok(true)
-    }
-
-    /// Whether a step has tolerated a failure, and a later one has failed for want of that output.
-    fn is_retried_for_reader(&self, at: &WalkPosition, step: &Step) -> bool {
-        let Some(memory) = self.memory.as_ref().filter(|memory| memory.again.retry_failed) else { return false };
-        let has_lost_host = |source: &&Step| memory.state.left().iter().any(|left| left.step == source.path);
-        let mut sources = step.and_inside().into_iter().filter(has_lost_host);
-        sources.any(|source| readers(at, source).iter().any(|reader| memory.has_failed(reader, &at.pass)))
     }
 
     /// Keeps the run from passing a step in which a unit has no outcome. Later steps would build on work that may still run.

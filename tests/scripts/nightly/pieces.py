@@ -36,6 +36,8 @@ PROGRAMS_OF_SYSTEM = {
     "patroni": ("etcd-3.5",),
     "vault": ("vault-2.0", "nomad"),
 }
+# Each night interrupts these. The other recoveries take turns.
+MAIN_RECOVERIES = ("consul/quorum-loss", "consul/snapshot-restore", "consul/failed-server-rejoin", "postgres/failover", "postgres/rejoin")
 # The tests of a set that run at once.
 THREADS = 3
 # A cluster of Kubernetes is as busy as so many other labs, but only some minutes after its start.
@@ -82,14 +84,32 @@ def test_sets() -> Iterator[Piece]:
     yield Piece("load", "sh tests/scripts/test.sh load", labs=None)
 
 
+def fixed_outages() -> list[dict[str, str]]:
+    with (ROOT / "tests/outages/fixed.tsv").open() as file:
+        return list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE, restval=""))
+
+
 def regressions() -> Iterator[Piece]:
     """An outage for each piece. Those that must reach a recovery run every night."""
-    with (ROOT / "tests/outages/fixed.tsv").open() as file:
-        for row in csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE):
-            system, outage = row["system"], row["outage"]
-            name = f"regressions-{system}-{sha256(outage.encode()).hexdigest()[:4]}"
-            command = f"SYSTEM={system} OUTAGE={quote(outage)} RESULTS=$REFLOAT_NIGHT/outages.tsv sh tests/scripts/outages.sh"
-            yield Piece(name, command, PROGRAMS_OF_SYSTEM[system], every_night=bool(row["reaches"]))
+    for row in fixed_outages():
+        system, outage = row["system"], row["outage"]
+        name = f"regressions-{system}-{sha256(outage.encode()).hexdigest()[:4]}"
+        command = f"SYSTEM={system} OUTAGE={quote(outage)} RESULTS=$REFLOAT_NIGHT/outages.tsv sh tests/scripts/outages.sh"
+        yield Piece(name, command, PROGRAMS_OF_SYSTEM[system], every_night=bool(row["reaches"]))
+
+
+def interruptions() -> Iterator[Piece]:
+    """Two pieces for each recovery, without and with a reboot."""
+    first_rows = {runbook: row for row in reversed(fixed_outages()) for runbook in row["reaches"].split()}
+    for runbook, row in sorted(first_rows.items()):
+        name = f"interruptions-{runbook.replace('/', '-')}"
+        command = f"python3 -B tests/scripts/interruptions.py {runbook} --jobs {THREADS}"
+        programs = PROGRAMS_OF_SYSTEM[row["system"]]
+        every_night = runbook in MAIN_RECOVERIES
+        yield Piece(f"{name}-plain", command, programs, every_night=every_night, labs=THREADS)
+        # Where an election decides which host a step has, the one to reboot is not known beforehand.
+        if not re.search("leader|follower|given_up", row["outage"]):
+            yield Piece(f"{name}-reboot", f"{command} --reboot", programs, every_night=every_night, labs=THREADS)
 
 
 def diagnoses() -> Iterator[Piece]:
@@ -142,4 +162,4 @@ def tests_of_tests() -> Iterator[Piece]:
 
 
 def all_pieces() -> list[Piece]:
-    return [*drills(), *test_sets(), *regressions(), *diagnoses(), *worlds(), *pods(), *tests_of_tests()]
+    return [*drills(), *test_sets(), *regressions(), *interruptions(), *diagnoses(), *worlds(), *pods(), *tests_of_tests()]

@@ -148,13 +148,13 @@ impl Walk<'_> {
 
     pub fn require_evidence(&mut self, step: &Step, command: &Command, place: &Place<'_>) -> Flow {
         let history = self.history;
-        let is_irreversible = matches!(&step.body, Body::Change(change) if !change.has_undo);
-        let backups = if is_irreversible { &self.backups[..] } else { &[] };
+        let is_loss = self.story.book.is_destructive && matches!(&step.body, Body::Change(change) if !change.has_undo);
+        let backups = if is_loss { &self.backups[..] } else { &[] };
         let grounds = self.grounds.iter().chain(backups).filter(|fact| !self.departed.contains(&fact.host()));
         let grounds = grounds.map(|fact| (fact.clone(), None));
         let mut all: Vec<(Fact, Option<&str>)> =
             self.sources_of(step, command, place).into_iter().chain(grounds).collect();
-        all.retain(|(fact, _)| !self.is_over(fact, command, is_irreversible && self.story.book.is_destructive));
+        all.retain(|(fact, _)| !self.is_over(fact, command, is_loss));
         if !all.is_empty() && history.world(command.began).moves > 0 {
             self.reach_rule(Rule::EvidenceHasItsMoment);
         }

@@ -7,7 +7,7 @@ use super::memory::{Turn, UndoState, Unit};
 use super::walk::{Flow, Halt, Walk};
 use crate::judge::Rule;
 use crate::stage::commands::Verb;
-use crate::stage::history::{Command, Exit};
+use crate::stage::history::{Command, Exit, Fate};
 use crate::story::book::{Body, Host, Id, OnFailure, Rerun};
 
 impl Walk<'_> {
@@ -32,7 +32,20 @@ impl Walk<'_> {
 
     /// A retry first finishes an undo that was cut off.
     pub fn finish_undo(&mut self) -> Flow {
-        let is_due = |unit: &Unit| matches!(unit.undo, UndoState::Due | UndoState::Failed);
+        let is_marked_as_not_run = |unit: &Unit| {
+            !self.process.typed.marks.is_empty()
+                && self.history.commands[unit.command].fate == Fate::Lost { has_effect: false }
+        };
+        let may_be_reverted = |unit: &Unit| {
+            let mut lines = self.commands.iter().map(|it| &self.history.commands[*it].line);
+            lines.any(|line| {
+                line.verb == Verb::Revert && line.effect() == self.history.commands[unit.command].line.effect()
+            })
+        };
+        let is_due = |unit: &Unit| {
+            matches!(unit.undo, UndoState::Due | UndoState::Failed)
+                && (!is_marked_as_not_run(unit) || may_be_reverted(unit))
+        };
         let due: BTreeSet<Turn> =
             self.memory.units.iter().filter(|(_, it)| is_due(it)).map(|(turn, _)| turn.clone()).collect();
         if due.is_empty() {
