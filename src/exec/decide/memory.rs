@@ -55,7 +55,7 @@ impl ResumeMemory {
     fn ended_well(&self, step: &Step, pass: &[u32], hosts: &[String]) -> bool {
         let outcome = self.opening(&step.path, pass, hosts).and_then(|opening| opening.outcome.as_ref());
         outcome.is_some_and(StepOutcome::is_good)
-            && !self.is_wanted_again(&step.path)
+            && !self.is_wanted_again(&step.path, pass)
             && super::begun::open_units(&self.state, &step.path, pass).next().is_none()
             && !(self.again.retry_failed && self.has_failed_inside(&step.path, pass))
             && !self.went_on_inside(step, pass)
@@ -75,8 +75,8 @@ impl ResumeMemory {
     }
 
     /// Whether a step was at least partly undone, and the run continues past it.
-    pub(crate) fn is_wanted_again(&self, step: &str) -> bool {
-        self.again.goes_on() && self.is_undone(step)
+    pub(crate) fn is_wanted_again(&self, step: &str, pass: &[u32]) -> bool {
+        self.again.goes_on() && self.is_undone(step, pass)
     }
 
     /// Whether the run continued after a failure inside a step, or a host left this nested step. Hosts that left a group which
@@ -88,9 +88,10 @@ impl ResumeMemory {
         inside.any(|known| self.has_failed(&known.step, pass)) || left.any(|left| left.pass.starts_with(pass))
     }
 
-    /// Whether a change of a step or its members was undone, ignoring hosts that have left the step.
-    fn is_undone(&self, step: &str) -> bool {
-        let left = |host: &str| self.state.left().iter().any(|left| left.host == host && is_within(&left.step, step));
+    /// Whether a change of a step or its members was undone, ignoring hosts that have left the step in this pass.
+    fn is_undone(&self, step: &str, pass: &[u32]) -> bool {
+        let is_here = |left: &&LeftHost| is_within(&left.step, step) && left.pass.starts_with(pass);
+        let left = |host: &str| self.state.left().iter().filter(is_here).any(|left| left.host == host);
         let is_undone = |unit: &UnitState| self.state.is_undone(&unit.start.unit);
         let undos = self.state.undone_units().filter(|done| is_within(&done.step, step) && !left(done.host()));
         undos.into_iter().any(|done| self.state.last_attempt(done).is_some_and(is_undone))
@@ -215,6 +216,7 @@ impl ResumeMemory {
         self.state.units().any(is_unfinished)
             || self.again.goes_on() && self.has_failed_inside(&step.path, &at.pass)
             || self.went_on_inside(step, &at.pass)
+            || step.members().iter().any(|member| self.has_host_to_catch_up(at, member))
     }
 
     /// Whether a host is back that has missed a part of a step, since it had left a group around it.

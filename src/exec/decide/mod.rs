@@ -12,7 +12,7 @@ pub(crate) mod hook_duties;
 pub(crate) mod looks;
 pub(crate) mod memory;
 pub(crate) mod outdated;
-mod reentry;
+pub(crate) mod reentry;
 mod retry;
 pub(crate) mod rounds;
 pub(crate) mod skip;

@@ -18,6 +18,13 @@ use super::skip::SkippedSteps;
 /// A unit that was to change a host, with its step.
 pub(super) type Work<'a> = (&'a Step, &'a UnitState);
 
+/// When the steps of a group may run again.
+pub(crate) enum Reentry {
+    Now,
+    /// This `always` step was cut off, and may be releasing what they need. This process only finishes it.
+    AfterAlways(String),
+}
+
 pub(super) fn effect(step: &Step) -> RerunEffect {
     if let StepBody::Action(action) = &step.body { action.effect() } else { RerunEffect::Reads }
 }
@@ -57,12 +64,12 @@ impl ResumeMemory {
         at: &WalkPosition,
         group: &Step,
         skips: &SkippedSteps,
-    ) -> Result<WalkPosition, RunStop> {
+    ) -> Result<(WalkPosition, Reentry), RunStop> {
         let at = &self.retrying(at, on_failure(group), group.members(), group.hosts.is_some());
         let work = work_in(&self.state, at, std::slice::from_ref(group));
         let mut redo = RedoWork::clone(&at.redo);
-        self.after_always(skips, at, group, &work, &mut redo)?;
-        Ok(at.doing_again(redo))
+        let reentry = self.after_always(skips, at, group, &work, &mut redo)?;
+        Ok((at.doing_again(redo), reentry))
     }
 
     /// `always` may have released what any step before it took, such as a lock. So all of those run again, or no step does.
@@ -73,18 +80,18 @@ impl ResumeMemory {
         group: &Step,
         work: &[Work<'_>],
         redo: &mut RedoWork,
-    ) -> Result<(), RunStop> {
+    ) -> Result<Reentry, RunStop> {
         let Self { state, again } = self;
         let is_always = |step: &Step| is_in_always(group, step);
         let Some(release) = work.iter().rposition(|(step, unit)| is_always(step) && unit.may_have_had_an_effect())
         else {
-            return Ok(());
+            return Ok(Reentry::Now);
         };
         let is_skipped = |step: &Step| skips.reason(step).is_some();
         let is_due =
             |step: &Step| !is_skipped(step) && (!self.is_finished(at, step) || self.has_host_to_catch_up(at, step));
         if !group.members().iter().any(is_due) || !again.goes_on() && has_to_retry(state) {
-            return Ok(());
+            return Ok(Reentry::Now);
         }
         // an inner `always` is repeated by its own group, and the last step takes nothing for another
         let cleanups: Vec<&Step> = group.and_inside().into_iter().flat_map(|inner| &inner.flow.always).collect();
@@ -103,12 +110,8 @@ impl ResumeMemory {
         let run = &state.header().run;
         let (last, unit) = work[release];
         let refuse = |why: String| RunStop::new(StopKind::Unready, ReasonCode::ActionBlocked, why);
-        if unit.end.is_none() && again.goes_on() && before().next().is_some() {
-            return Err(refuse(format!("`{}` may still run", last.path))
-                .next(format!("to finish it first: refloat resume {run}")));
-        }
         if unit.end.is_none() {
-            return Ok(());
+            return Ok(if before().next().is_some() { Reentry::AfterAlways(last.path.clone()) } else { Reentry::Now });
         }
         if !once.is_empty() {
             let once = Vec::from_iter(once);
@@ -135,6 +138,6 @@ impl ResumeMemory {
         let repeats = |step: &Step| effect(step) != RerunEffect::Reads || matches!(step.body, StepBody::Wait(_));
         let inside = group.members().iter().flat_map(Step::and_inside);
         redo.add_steps(inside.filter(|step| step.and_inside().into_iter().any(repeats)));
-        Ok(())
+        Ok(Reentry::Now)
     }
 }

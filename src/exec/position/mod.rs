@@ -182,6 +182,14 @@ impl WalkPosition {
         Self { branches: Vec::new(), outside_always: place.groups.len(), ..place }
     }
 
+    /// Returns the place of one `always` step, with the hosts that have failed at an earlier one.
+    pub(crate) fn for_next_always(&self) -> Self {
+        let mut place = self.same();
+        place.groups.pop();
+        place.groups.push(Arc::default());
+        place
+    }
+
     /// Whether all hosts of an enclosing batch have failed. Its later steps do not run, also those on other hosts.
     pub(crate) fn has_batch_failed(&self) -> bool {
         self.groups.iter().skip(self.outside_always).any(|group| group.has_failed())

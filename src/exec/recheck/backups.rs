@@ -49,7 +49,9 @@ fn copies_before(state: &RunState, unit: &Unit) -> usize {
 /// The last units with which a step has succeeded in a pass.
 fn last_copies<'s>(state: &'s RunState, step: &Step, pass: &[u32]) -> Vec<&'s UnitState> {
     let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
-    let keys = openings.filter(|opening| pass.starts_with(&opening.pass)).flat_map(|opening| &opening.units);
+    let keys = openings
+        .filter(|opening| pass.starts_with(&opening.pass) || opening.pass.starts_with(pass))
+        .flat_map(|opening| &opening.units);
     let mut made: Vec<_> = keys.filter_map(|key| state.unit(key)).filter(|unit| has_copied(state, unit)).collect();
     made.sort_by_key(|unit| unit.start.unit.attempt);
     let last: IndexMap<Unit, &UnitState> = made.into_iter().map(|unit| (unit.start.unit.done(), unit)).collect();
@@ -149,6 +151,9 @@ impl<'a> Recheck<'a> {
 
     /// Says why a backup cannot be made again on a host.
     fn obstacle(&self, ground: &Ground<'_>, host: &str) -> Option<String> {
+        if self.run.log.with_state(|state| opening(state, self.at, ground.step).is_none()) {
+            return Some("It is part of a batch or an item that is over".to_owned());
+        }
         if !Self::can_rename(ground, host) {
             return Some("A new one would overwrite it, since its name does not change with run.id".to_owned());
         }

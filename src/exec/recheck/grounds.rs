@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::position::{WalkPosition, is_in_always};
 use crate::stop::Halt;
 use refloat_action::guard::{Guard, GuardTruth};
+use refloat_base::hooks::is_hook;
 use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
 use refloat_plan as plan;
 use refloat_runbook::{Gate, GateInput, Runbook, Step, StepBody, UseStep, expressions_of, is_live, names_in};
@@ -193,7 +194,31 @@ impl<'a> Recheck<'a> {
         // earlier batches of the step itself, and the hosts on which it had nothing to do
         let own = has_result(self.step).then_some((self.step, GroundKind::Result));
         let all = earlier.chain(own).filter_map(|(step, kind)| self.ground(step, kind));
-        all.filter(|ground| self.counts(ground)).chain(self.coming()).collect()
+        all.chain(self.backups_of_finished_loops()).filter(|ground| self.counts(ground)).chain(self.coming()).collect()
+    }
+
+    /// The guards of a finished batch or item have done their work, but a later loss still rests on its backup.
+    fn backups_of_finished_loops(&self) -> impl Iterator<Item = Ground<'a>> {
+        let book = &self.run.plan.runbook;
+        let is_finished = |step: &&&Step| {
+            let mut loops = book.around(step);
+            loops.retain(|group| group.flow.has_items() || group.flow.rolling.is_some());
+            !loops.is_empty() && loops.iter().all(|group| !group.encloses(&self.step.path))
+        };
+        let backups = self.all[..self.position(&self.step.path)]
+            .iter()
+            .filter(|step| book.is_backup(step) && !is_hook(&step.path));
+        let backups: Vec<&Step> = backups.filter(is_finished).copied().collect();
+        backups.into_iter().filter(|step| self.run.skips.reason(step).is_none()).map(|step| Ground {
+            step,
+            at: self.at.with(self.at.scope.around(&step.path)),
+            hosts: Vec::new(),
+            pass: Vec::new(),
+            kind: GroundKind::Backup,
+            sources: Vec::new(),
+            aged: Vec::new(),
+            age: Duration::ZERO,
+        })
     }
 
     /// Whether the step still rests on a ground.
@@ -240,6 +265,10 @@ impl<'a> Recheck<'a> {
                 !seen.contains(&Some(host)) && !seen.contains(&None) || is_current && self.hosts.contains(host)
             };
             let mut hosts = opening.hosts.clone();
+            // later batches have no result yet, though an earlier guard may have been judged there in this step
+            if is_current && (step.flow.rolling.is_some() || step.flow.parallel.is_some()) {
+                hosts.truncate(hosts.iter().rposition(|host| self.hosts.contains(host)).unwrap_or(hosts.len()));
+            }
             hosts.retain(|host| !(has_left(host) || matches!(kind, GroundKind::Result) && has_no_result(host)));
             Some((hosts, opening.pass.clone()))
         })?;

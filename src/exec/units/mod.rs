@@ -157,6 +157,14 @@ impl<'a> Units<'a> {
                 };
                 Err(ActionError::Cancelled { reason, printed: error.printed().into() })
             }
+            // this request has not arrived, but that of an earlier process may have
+            Err(ActionError::Link(error)) if self.may_have_begun_before(step, part, &error) => {
+                Err(ActionError::Link(LinkError::Unknown {
+                    reason: error.to_string(),
+                    begun: part.begun,
+                    restarted: false,
+                }))
+            }
             other => other,
         };
         let unbegun = matches!(&done, Err(ActionError::Link(error)) if error.not_started());
@@ -164,6 +172,12 @@ impl<'a> Units<'a> {
         // drop output that is not parsed: it may be large, and every host has some
         let needed = step.parse.is_some();
         Ok(done.map(|all| if needed { all } else { ActionResult { printed: ActionOutput::default(), ..all } }))
+    }
+
+    fn may_have_begun_before(&self, step: &Step, part: &Part<'_>, error: &LinkError) -> bool {
+        let is_reclaimed = self.memory.is_some_and(|memory| memory.state.unit(part.writer.key()).is_some());
+        let is_unanswered = matches!(error, LinkError::Unreachable { .. }) || part.begun && error.not_started();
+        is_reclaimed && is_unanswered && step.changes_hosts()
     }
 
     /// Records the output and the outcome. `untouched`: the host is as it was before.

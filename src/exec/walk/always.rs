@@ -50,7 +50,7 @@ impl Run {
             }
             if !stays_open {
                 let again = self.memory.as_ref().map(|_| self.log.with_state(|state| due_again(state, at, step, last)));
-                let at = again.map_or_else(|| at.same(), |redo| at.doing_again(redo));
+                let at = again.map_or_else(|| at.same(), |redo| at.doing_again(redo)).for_next_always();
                 let after = self.steps(&at, std::slice::from_ref(last)).await;
                 stays_open = kind(&after) == Some(StopKind::Cancelled);
                 result = merge(result, after);

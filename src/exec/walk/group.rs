@@ -5,6 +5,7 @@
 
 use indexmap::IndexMap;
 
+use crate::decide::reentry::Reentry;
 use crate::decide::skip::SkipCause;
 use crate::outputs;
 use crate::position::WalkPosition;
@@ -45,13 +46,21 @@ impl Run {
         // hosts that leave the group still run its `always` steps
         let last = at.for_always();
         let mut inside = at.inside(EnteredGroup::new(step, batch, &open, std::mem::take(tally)));
+        let mut reentry = Reentry::Now;
         if let Some(memory) = &self.memory {
-            inside = memory.reenter(&inside, step, &self.skips).map_err(|stop| here(stop.into()))?;
+            (inside, reentry) = memory.reenter(&inside, step, &self.skips).map_err(|stop| here(stop.into()))?;
         }
-        let mut result = if step.flow.parallel_steps {
-            self.parallel(&inside, step).await
-        } else {
-            self.steps(&inside, members).await
+        let mut result = match reentry {
+            Reentry::AfterAlways(path) => {
+                let why = format!(
+                    "`{}` had stopped, and its `always` step `{path}` was cut off. That comes first",
+                    step.path
+                );
+                let stop = RunStop::new(StopKind::Unready, ReasonCode::ActionBlocked, why);
+                Err(here(stop.next(format!("to go on: refloat resume {} --retry-failed", self.log.run())).into()))
+            }
+            Reentry::Now if step.flow.parallel_steps => self.parallel(&inside, step).await,
+            Reentry::Now => self.steps(&inside, members).await,
         };
         if result.is_ok() && !at.end.is_reached() && !at.has_batch_failed() {
             result = match self.after_last(&inside, step, &done, &open).await {

@@ -153,7 +153,8 @@ impl Run {
         };
         self.driver.keep(at, step, &own, &outcome);
         // keep the step open while a unit of an earlier process has no outcome
-        if !self.log.with_state(|state| state.open_units().any(|unit| unit.start.unit.step == step.path)) {
+        let is_own = |unit: &Unit| unit.step == step.path && unit.phase == UnitPhase::Apply;
+        if !self.log.with_state(|state| state.open_units().any(|unit| is_own(&unit.start.unit))) {
             let unwanted = matches!(&ended, Ok(StepSuccess::Skipped(SkipCause::WhenFalse)));
             let reads =
                 if unwanted { evidence::read_when(self.redactor(), at, step, &own) } else { RedactedJson::default() };

@@ -70,7 +70,7 @@ impl Run {
             Err(Halt::Stop(_)) => hosts.clone(),
             Err(halt) => return Err(here(halt)),
         };
-        let undone = self.memory.as_ref().is_some_and(|memory| memory.is_wanted_again(&step.path));
+        let undone = self.memory.as_ref().is_some_and(|memory| memory.is_wanted_again(&step.path, &at.pass));
         let before = if undone || at.redo.steps.contains(&step.path) {
             RoundEnds::default()
         } else {
@@ -82,11 +82,11 @@ impl Run {
         while !round.of.is_empty() {
             let at = &self.progress.loops.enter_round(at, step, &hosts, round.clone());
             ended = Some(self.round(at, &mut looping, &round).await?.after(ended));
-            if at.end.is_reached() {
+            if at.end.is_reached() || at.has_batch_failed() {
                 break;
             }
             let left = self.left_in_round(at, step);
-            round.of.retain(|host, _| !left.contains_key(host));
+            round.of.retain(|host, _| !left.contains_key(host) && !at.has_left_group(host));
             // an earlier process may have been interrupted while it undid spent hosts
             self.undo_spent(at, step, |host| looping.before.end(round.index, host) == Some(RoundEnd::Spent)).await?;
             if !self.driver.repeats(self, at, step, &hosts_with(step, &hosts, &round)).await.map_err(here)? {

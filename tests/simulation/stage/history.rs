@@ -128,6 +128,12 @@ impl History {
         last.map(|(_, moment, _)| *moment)
     }
 
+    /// When the journal has got the start of a command. Its host may hear of it much later.
+    pub fn announced(&self, command: &Command) -> Moment {
+        let is_start = |event: &Event| matches!(&event.kind, EventKind::UnitsStarted { units } if units.iter().any(|unit| command.key.starts_with(&unit.key.to_string())));
+        self.journal.iter().find(|(.., event)| is_start(event)).map_or(command.began, |(_, moment, _)| *moment)
+    }
+
     pub fn run_of(&self, command: &Command) -> &str {
         &self.processes[command.process].run
     }
@@ -137,6 +143,11 @@ impl fmt::Display for History {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for Happening { time, text, .. } in &self.moments {
             writeln!(f, "{:9.3}  {}", time.as_secs_f64(), text.replace('\n', "\n             "))?;
+        }
+        if std::env::var_os("JOURNAL").is_some() {
+            for (_, moment, event) in &self.journal {
+                writeln!(f, "{moment:9}  {}", serde_json::to_string(event).expect("JSON"))?;
+            }
         }
         Ok(())
     }

@@ -235,7 +235,7 @@ impl<'a> Launch<'a> {
         let person = Arc::new(Person { stage: Arc::clone(self.stage), process: self.process });
         match session.execute(SessionWiring::new(transport, person, self.cancel.clone())).await {
             Ok(result) => tell(result, log.with_state(|state| state.closed().map(|(_, end)| end.clone()))),
-            Err(JournalBreakdown { error, .. }) => (Exit::Crashed, vec![error.to_string()]),
+            Err(JournalBreakdown { error, .. }) => (Exit::Crashed, vec![format!("{error:?}")]),
         }
     }
 }

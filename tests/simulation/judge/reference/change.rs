@@ -48,7 +48,7 @@ impl Walk<'_> {
             ended = self.attempt(step, change, &mut progress, place);
         }
         match &ended {
-            Ok(()) => self.note_what_stands(step, hosts, place),
+            Ok(()) => self.note_what_stands(step, &progress, place),
             // a command whose check has failed may keep its outputs
             Err(Halt::Failed(_)) if hosts_with(&progress, Progress::Failed).is_empty() && self.guess() => {}
             Err(Halt::Failed(failed)) => self.note_failure(step, failed),
@@ -74,7 +74,9 @@ impl Walk<'_> {
         self.outputs.extend(hosts.iter().map(|host| ((step.id, Some(*host)), Output::Failed)));
     }
 
-    fn note_what_stands(&mut self, step: &Step, hosts: &[Host], place: &Place<'_>) {
+    fn note_what_stands(&mut self, step: &Step, progress: &[(Host, Progress)], place: &Place<'_>) {
+        // where `done_when` holds, nothing was released
+        let hosts = hosts_with(progress, Progress::Done);
         match &step.body {
             Body::Backup => self.backups.extend(hosts.iter().map(|host| Fact::Saved(step.id, *host))),
             // the data of those backups is gone now

@@ -81,7 +81,14 @@ impl Walk<'_> {
             let command = &self.history.commands[unit.command];
             let mut answers = self.memory.answers.iter().filter(|(of, _)| of.step == ask).map(|(_, answer)| answer);
             let is_secret = PASSPHRASES.contains(&command.line.value.as_str()) && command.fate.is_done();
-            if is_secret && !answers.any(|answer| *answer == command.line.value) {
+            let is_latest = answers.any(|answer| *answer == command.line.value);
+            // an answer that no command has got does no harm
+            let has_rival = self.memory.units.iter().any(|(other, unit)| {
+                let rival = &self.history.commands[unit.command];
+                self.step(other.step).change().and_then(|it| it.argument) == Some(Argument::Output(ask))
+                    && rival.line.value != command.line.value
+            });
+            if is_secret && !is_latest && has_rival {
                 return Err(Rule::YesBindsWhatRuns.broken("steps have run with different secrets", &command.line));
             }
         }

@@ -71,6 +71,11 @@ impl<'a> Walk<'a> {
         if last_always.is_some() && self.cannot_repeat(step, &inside) && is_open && self.guess() {
             return Err(Halt::Refused);
         }
+        let may_be_cut_off = !step.always().is_empty()
+            && self.processes().any(|it| it.ended < self.process.began && it.interrupted.is_some());
+        if may_be_cut_off && is_open && self.units_in(step.members(), &inside).next().is_some() && self.guess() {
+            return self.always(step, &inside, Err(Halt::Refused));
+        }
         let counts_hosts = step.keys.rolling.is_some() || step.keys.tolerate.is_some();
         self.frames.push(Frame {
             batch: if counts_hosts { open.clone() } else { Vec::new() },
@@ -190,7 +195,9 @@ impl<'a> Walk<'a> {
             self.reach(if ended.is_ok() { "always" } else { "always, after a stop" });
             self.reach_rule(Rule::AlwaysRuns);
             self.frames.push(Frame::default());
+            let grounds = self.grounds.len();
             let after = self.steps(from_ref(step), &place);
+            self.grounds.truncate(grounds);
             self.frames.pop();
             ended = match (ended, after) {
                 (_, Err(halt @ (Halt::Cut | Halt::Broken(_)))) => return Err(halt),

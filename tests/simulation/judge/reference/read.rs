@@ -181,8 +181,8 @@ impl Walk<'_> {
             hosts.iter().any(|host| self.world().sick.contains(&(guard.id, *host)) || self.may_be_silent(guard, *host));
         // a resume need not ask it before a group that it only passes through
         let was_entered = !step.members().is_empty() && self.processes().count() > 1;
-        let may_pass =
-            was_entered && (self.is_finished(step, place) || self.units_in(step.members(), place).next().is_some());
+        let may_pass = was_entered
+            && (self.is_finished(step, place) || self.units_in(std::slice::from_ref(step), place).next().is_some());
         if fails && (!may_pass || self.guess()) { Err(Halt::Failed(Vec::new())) } else { Ok(()) }
     }
 
@@ -201,7 +201,8 @@ impl Walk<'_> {
 
     pub fn gather(&mut self, step: &Step, hosts: &[Host], place: &Place<'_>) -> Flow {
         self.reach("gather");
-        let has_undone = self.memory.units.values().any(|unit| unit.undo == UndoState::Undone);
+        let has_undone =
+            self.may_have_undone() || self.memory.units.values().any(|unit| unit.undo == UndoState::Undone);
         let stands = self.is_finished(step, place) && !(has_undone && place.redo > Redo::Nothing);
         let mut failed = Vec::new();
         for host in hosts.iter().copied() {

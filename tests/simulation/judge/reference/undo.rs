@@ -7,7 +7,7 @@ use super::memory::{Turn, UndoState, Unit};
 use super::walk::{Flow, Halt, Walk};
 use crate::judge::Rule;
 use crate::stage::commands::Verb;
-use crate::stage::history::{Command, Exit, Fate};
+use crate::stage::history::{Command, Exit};
 use crate::story::book::{Body, Host, Id, OnFailure, Rerun};
 
 impl Walk<'_> {
@@ -32,30 +32,17 @@ impl Walk<'_> {
 
     /// A retry first finishes an undo that was cut off.
     pub fn finish_undo(&mut self) -> Flow {
-        let is_marked_as_not_run = |unit: &Unit| {
-            !self.process.typed.marks.is_empty()
-                && self.history.commands[unit.command].fate == Fate::Lost { has_effect: false }
-        };
-        let may_be_reverted = |unit: &Unit| {
-            let mut lines = self.commands.iter().map(|it| &self.history.commands[*it].line);
-            lines.any(|line| {
-                line.verb == Verb::Revert && line.effect() == self.history.commands[unit.command].line.effect()
-            })
-        };
-        let is_due = |unit: &Unit| {
-            matches!(unit.undo, UndoState::Due | UndoState::Failed)
-                && (!is_marked_as_not_run(unit) || may_be_reverted(unit))
-        };
+        let is_due = |unit: &Unit| matches!(unit.undo, UndoState::Due | UndoState::Failed);
+        for host in (0..=self.story.webs).map(Host) {
+            let own = || self.memory.units.iter().filter(|(turn, _)| turn.host == Some(host)).map(|(_, unit)| unit);
+            // nothing is lost if it had not begun there
+            if own().any(is_due) && own().all(|unit| unit.undo != UndoState::Undone) && self.guess() {
+                let own = self.memory.units.iter_mut().filter(|(turn, _)| turn.host == Some(host));
+                own.for_each(|(_, unit)| unit.undo = UndoState::Stands);
+            }
+        }
         let due: BTreeSet<Turn> =
             self.memory.units.iter().filter(|(_, it)| is_due(it)).map(|(turn, _)| turn.clone()).collect();
-        if due.is_empty() {
-            return Ok(());
-        }
-        // nothing is lost if it had not begun
-        if self.memory.units.values().all(|unit| unit.undo != UndoState::Undone) && self.guess() {
-            self.memory.units.values_mut().for_each(|unit| unit.undo = UndoState::Stands);
-            return Ok(());
-        }
         self.undo(|turn| due.contains(turn))
     }
 
@@ -124,7 +111,9 @@ impl Walk<'_> {
                 self.was_troubled(command.host)
                     && self.step(command.line.step).change().is_some_and(|it| it.rerun == Rerun::Retried)
             };
-            let is_free = |command: &Command| command.ended > commands[newest.command].began || may_be_newer(command);
+            let is_free = |command: &Command| {
+                command.ended > self.history.announced(&commands[newest.command]) || may_be_newer(command)
+            };
             let free = due.iter().enumerate().filter(|(_, (_, it))| is_free(&commands[it.command]));
             let (position, _) = free.min_by_key(|(_, (_, unit))| next_revert(unit)).expect("the newest");
             let (turn, unit) = due.remove(position);
