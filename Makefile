@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red kills pods containers quorums quorums-red simulate worlds test nightly nightly-red lint install-test release-test reworded fuzz bench upgrade rebuilds picture screenshots book build static deb image
+.PHONY: help demo drills outages outages-red kills pods containers quorums quorums-red simulate simulate-red worlds test nightly nightly-red lint install-test release-test reworded fuzz bench upgrade rebuilds picture screenshots book build static deb image
 
 ##@ Daily
 
@@ -93,7 +93,10 @@ containers: build ## outages of Vault in pods, Consul under podman and kubeadm's
 	@sh tests/scripts/containers.sh
 
 simulate: ## generated runbooks on simulated hosts, judged by the rules of a run; N=10000, SEED= the first, STORY=FILE replays one
-	@N=$(or $(N),10000) SEED=$(or $(SEED),$$(date +%s)000000) STORY='$(STORY)' cargo test --quiet --locked --release --test simulation -- --ignored --nocapture search
+	@python3 -B tests/scripts/simulate.py
+
+simulate-red: ## plants mistakes in a copy of the executor, one at a time; a generated runbook must find each; ONLY='NAME ...'
+	@python3 -B tests/scripts/simulate.py red $(ONLY)
 
 quorums: ## checks the advice on quorums against a model, on up to five servers; PIECES='4:2:1' for servers:faults:complications
 	@sh tests/scripts/quorums.sh

@@ -11,7 +11,7 @@ git ls-files -z '*.sh' .ci/run ':!tests/fixtures/corpus/wrong' | xargs -0 shellc
 # the other Python files are older than this check
 typed='benches/bundle.py benches/clusters.py benches/copy_file.py benches/outage.py tests/manual/generate.py tests/scripts/pager.py tests/scripts/plain_words.py
     tests/scripts/interruptions.py
-    tests/scripts/false_alarms.py tests/scripts/faults.py tests/scripts/labs.py tests/scripts/unknown_faults.py tests/scripts/nightly/[!t]*.py'
+    tests/scripts/simulate.py tests/scripts/false_alarms.py tests/scripts/faults.py tests/scripts/labs.py tests/scripts/unknown_faults.py tests/scripts/nightly/[!t]*.py'
 python=${CARGO_TARGET_DIR:-target}/lint
 [ -x "$python/bin/mypy" ] || { python3 -m venv "$python" && "$python/bin/pip" install --quiet ruff==0.17.8 mypy==2.5.0; }
 # shellcheck disable=SC2086 # several files

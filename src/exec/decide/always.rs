@@ -29,7 +29,8 @@ pub(crate) fn due_again(state: &RunState, at: &WalkPosition, group: &Step, last:
     redo.units.extend(old.map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
     let openings = state.step(&last.path, UnitPhase::Apply).into_iter().flat_map(|known| known.openings_in(&at.pass));
     let is_old = openings.map(|opening| opening.units_before).max().is_some_and(|opened| Some(opened) <= news);
-    if is_old || own.last().is_some_and(|(place, _)| Some(*place) < work) {
+    // a retry may change what its `when` reads with no new unit, as when only a `verify` had failed
+    if is_old || !last.when.is_empty() || own.last().is_some_and(|(place, _)| Some(*place) < work) {
         redo.steps.extend(last.and_inside().into_iter().map(|step| step.path.clone()));
     }
     redo

@@ -76,6 +76,7 @@ pub(crate) fn decide(state: &RunState, memory: Option<&ResumeMemory>, turn: &Tur
                 done
             }
         }
+        (Outcome::Unknown { .. }, Some(resume)) if resume.goes_on() => again,
         (_, Some(resume)) if resume.retry_failed || turn.redo.failed.contains(&last.start.key) => again,
         (_, Some(_)) => Decision::Failed(attempt),
     }

@@ -23,6 +23,8 @@ use refloat_watch::LineMatch;
 pub struct ResumeOptions {
     /// Whether failed units start again. Otherwise they stay failed.
     pub retry_failed: bool,
+    /// Whether the failure that has caused an undo was an unknown outcome. That will not come again, as a failure does.
+    pub is_undo_outlived: bool,
     /// Paths of the steps to skip.
     pub skip: IndexSet<String>,
     /// The operator and the reason for the skip, for the report.
@@ -34,7 +36,7 @@ pub struct ResumeOptions {
 impl ResumeOptions {
     /// Whether the run continues past its failure, so that undone steps must run again.
     pub(crate) fn goes_on(&self) -> bool {
-        self.retry_failed || !self.skip.is_empty()
+        self.retry_failed || !self.skip.is_empty() || self.is_undo_outlived
     }
 }
 
@@ -55,7 +57,7 @@ impl ResumeMemory {
     fn ended_well(&self, step: &Step, pass: &[u32], hosts: &[String]) -> bool {
         let outcome = self.opening(&step.path, pass, hosts).and_then(|opening| opening.outcome.as_ref());
         outcome.is_some_and(StepOutcome::is_good)
-            && !self.is_wanted_again(&step.path, pass)
+            && !self.is_wanted_again(step, pass)
             && super::begun::open_units(&self.state, &step.path, pass).next().is_none()
             && !(self.again.retry_failed && self.has_failed_inside(&step.path, pass))
             && !self.went_on_inside(step, pass)
@@ -75,7 +77,7 @@ impl ResumeMemory {
     }
 
     /// Whether a step was at least partly undone, and the run continues past it.
-    pub(crate) fn is_wanted_again(&self, step: &str, pass: &[u32]) -> bool {
+    pub(crate) fn is_wanted_again(&self, step: &Step, pass: &[u32]) -> bool {
         self.again.goes_on() && self.is_undone(step, pass)
     }
 
@@ -88,13 +90,21 @@ impl ResumeMemory {
         inside.any(|known| self.has_failed(&known.step, pass)) || left.any(|left| left.pass.starts_with(pass))
     }
 
-    /// Whether a change of a step or its members was undone, ignoring hosts that have left the step in this pass.
-    fn is_undone(&self, step: &str, pass: &[u32]) -> bool {
-        let is_here = |left: &&LeftHost| is_within(&left.step, step) && left.pass.starts_with(pass);
-        let left = |host: &str| self.state.left().iter().filter(is_here).any(|left| left.host == host);
+    /// Whether a change of a step or its members was undone, and not for a host that has then left its group in this pass.
+    fn is_undone(&self, step: &Step, pass: &[u32]) -> bool {
+        let has_left = |done: &Unit| {
+            let mut groups = step.and_inside().into_iter().filter(|group| {
+                matches!(on_failure(group), Some(OnFailure::Undo | OnFailure::Ask))
+                    && is_within(&done.step, &group.path)
+            });
+            groups.any(|group| {
+                let mut here = self.state.left().iter().filter(|left| left.pass.starts_with(pass));
+                here.any(|left| left.host == done.host() && is_within(&left.step, &group.path))
+            })
+        };
         let is_undone = |unit: &UnitState| self.state.is_undone(&unit.start.unit);
-        let undos = self.state.undone_units().filter(|done| is_within(&done.step, step) && !left(done.host()));
-        undos.into_iter().any(|done| self.state.last_attempt(done).is_some_and(is_undone))
+        let mut undos = self.state.undone_units().filter(|done| is_within(&done.step, &step.path) && !has_left(done));
+        undos.any(|done| self.state.last_attempt(done).is_some_and(is_undone))
     }
 
     /// Returns the operator's earlier decision after a failure, unless failed steps are retried.

@@ -108,10 +108,10 @@ impl ResumeMemory {
             .map(|(step, _)| step.path.as_str())
             .collect();
         let run = &state.header().run;
-        let (last, unit) = work[release];
+        let (last, _) = work[release];
         let refuse = |why: String| RunStop::new(StopKind::Unready, ReasonCode::ActionBlocked, why);
-        if unit.end.is_none() {
-            return Ok(if before().next().is_some() { Reentry::AfterAlways(last.path.clone()) } else { Reentry::Now });
+        if let Some((cut_off, _)) = work.iter().find(|(step, unit)| is_always(step) && unit.end.is_none()) {
+            return Ok(Reentry::AfterAlways(cut_off.path.clone()));
         }
         if !once.is_empty() {
             let once = Vec::from_iter(once);

@@ -52,7 +52,9 @@ impl Run {
         if stop.not_undone.is_none() && !no_return.is_empty() {
             commands.push(format!("past the point of no return, so nothing is undone: {}", no_return.join(", ")));
         }
-        if names("refloat ") { [stop.next.clone(), commands].concat() } else { [commands, stop.next.clone()].concat() }
+        let mut own = stop.next.clone();
+        own.retain(|line| state.doubtful_undos().next().is_none() || !line.contains("--retry-failed"));
+        if names("refloat ") { [own, commands].concat() } else { [commands, own].concat() }
     }
 
     /// Whether the run can succeed without this step: it is an action, the only failure, and no step reads its outputs. Skipping

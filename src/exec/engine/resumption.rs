@@ -9,7 +9,7 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_controller as controller;
-use refloat_event::{EventKind, Outcome, RunState, UnitPhase, UnitState};
+use refloat_event::{EventKind, Outcome, RunState, UnitEnd, UnitPhase, UnitState};
 use refloat_plan::Plan;
 
 use super::error::EngineError;
@@ -76,6 +76,7 @@ impl<'a> Resumption<'a> {
         let why = request.reason.map_or_else(String::new, |reason| format!(": {reason}"));
         let options = ResumeOptions {
             retry_failed: request.retry_failed,
+            is_undo_outlived: was_undone_for_doubt(state),
             skip: request.skip.iter().cloned().collect(),
             skipped_by: format!("{}{why}", controller::operator()),
             changed: found.changed,
@@ -97,6 +98,22 @@ impl<'a> Resumption<'a> {
             None => Ok(()),
         }
     }
+}
+
+/// Whether the last failure of a run was an unknown outcome, and an undo has followed it that is not in doubt itself.
+fn was_undone_for_doubt(state: &RunState) -> bool {
+    let units: Vec<&UnitState> = state.units().collect();
+    let is_undo = |unit: &UnitState| unit.start.unit.phase == UnitPhase::Undo;
+    let is_marked_ok = |end: &UnitEnd| end.marked_by.is_some() && end.outcome.is_good();
+    let has_failed = |unit: &UnitState| {
+        unit.may_have_had_an_effect()
+            && unit.end.as_ref().is_some_and(|end| !end.outcome.is_good() || is_marked_ok(end))
+    };
+    let Some(last) = units.iter().rposition(|unit| !is_undo(unit) && has_failed(unit)) else { return false };
+    (units[last].is_unresolved() || units[last].end.as_ref().is_some_and(is_marked_ok))
+        && units[last..].iter().any(|unit| is_undo(unit))
+        && !units.iter().any(|unit| is_undo(unit) && unit.end.is_none())
+        && state.doubtful_undos().next().is_none()
 }
 
 /// The event that sets the outcome of an unknown unit.

@@ -113,7 +113,13 @@ impl Run {
         if ended.is_ok() && at.end.is_hand_over() && is_known() {
             return Ok(self.handed_over(at, &went_on).await);
         }
+        let doubts = went_on.iter().filter(|(_, stop)| stop.kind == StopKind::Unknown);
+        let ways_to_settle: Vec<String> = doubts.flat_map(|(_, stop)| stop.next.clone()).collect();
         let ended = match (ended, RunStop::after_all(went_on)) {
+            // no retry gets past an unknown outcome, which may well be why this step has failed
+            (Err((path, Halt::Stop(stop))), _) => {
+                Err((path, RunStop { next: [ways_to_settle, stop.next].concat(), ..stop }.into()))
+            }
             (Ok(()), Some((path, stop))) => Err((path, stop.into())),
             (Ok(()), None) => self.driver.finish(self, at).await,
             (ended, _) => ended,

@@ -12,6 +12,7 @@ use crate::run::Run;
 use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::ServiceAction;
 use refloat_action::guard::Guard;
+use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, Unit, UnitPhase, UnitState};
 use refloat_plan::HostValues;
@@ -20,7 +21,7 @@ use refloat_template::AnyText;
 
 use super::Recheck;
 use super::copy_names::{makes_folder, makes_source, moves_source, uses_copy};
-use super::grounds::{Ground, GroundKind, opening};
+use super::grounds::{Ground, GroundKind};
 use super::verdict::{Doubt, Finding};
 
 /// The last copy that a backup has made on a host, before a gap.
@@ -49,9 +50,7 @@ fn copies_before(state: &RunState, unit: &Unit) -> usize {
 /// The last units with which a step has succeeded in a pass.
 fn last_copies<'s>(state: &'s RunState, step: &Step, pass: &[u32]) -> Vec<&'s UnitState> {
     let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
-    let keys = openings
-        .filter(|opening| pass.starts_with(&opening.pass) || opening.pass.starts_with(pass))
-        .flat_map(|opening| &opening.units);
+    let keys = openings.filter(|opening| pass.starts_with(&opening.pass)).flat_map(|opening| &opening.units);
     let mut made: Vec<_> = keys.filter_map(|key| state.unit(key)).filter(|unit| has_copied(state, unit)).collect();
     made.sort_by_key(|unit| unit.start.unit.attempt);
     let last: IndexMap<Unit, &UnitState> = made.into_iter().map(|unit| (unit.start.unit.done(), unit)).collect();
@@ -137,11 +136,13 @@ impl<'a> Recheck<'a> {
     }
 
     /// The other actions so far that belong to a backup, before it and after it.
-    fn companions(&self, backup: &Step) -> (Vec<&'a Step>, Vec<&'a Step>) {
+    fn companions(&self, ground: &Ground<'_>) -> (Vec<&'a Step>, Vec<&'a Step>) {
+        let backup = ground.step;
         let book = &self.run.plan.runbook;
         let has_run =
-            |step: &&Step| self.run.log.with_state(|state| !last_copies(state, step, &self.at.pass).is_empty());
-        let steps = book.leading_to(self.step).into_iter().filter(|step| step.changes_hosts() && !book.is_backup(step));
+            |step: &&Step| self.run.log.with_state(|state| !last_copies(state, step, &ground.pass).is_empty());
+        let earlier = self.all[..self.position(&self.step.path)].iter().copied();
+        let steps = earlier.filter(|step| step.changes_hosts() && !book.is_backup(step) && !is_hook(&step.path));
         let (mut before, mut after): (Vec<_>, Vec<_>) =
             steps.filter(has_run).partition(|step| self.position(&step.path) < self.position(&backup.path));
         before.retain(|step| makes_folder(step, backup) || makes_source(step, backup));
@@ -151,13 +152,10 @@ impl<'a> Recheck<'a> {
 
     /// Says why a backup cannot be made again on a host.
     fn obstacle(&self, ground: &Ground<'_>, host: &str) -> Option<String> {
-        if self.run.log.with_state(|state| opening(state, self.at, ground.step).is_none()) {
-            return Some("It is part of a batch or an item that is over".to_owned());
-        }
         if !Self::can_rename(ground, host) {
             return Some("A new one would overwrite it, since its name does not change with run.id".to_owned());
         }
-        let (before, after) = self.companions(ground.step);
+        let (before, after) = self.companions(ground);
         let command = before.into_iter().chain(after).find(|step| !["directory", "copy"].contains(&step.body.key()))?;
         Some(format!("A new one needs \"{}\" too, which has no `backed_up`, and is not run twice", command.heading()))
     }
@@ -220,11 +218,11 @@ impl<'a> Recheck<'a> {
                 backup.heading()
             );
             self.run.note(Some(self.step), text).await?;
-            let (before, after) = self.companions(backup);
+            let (before, after) = self.companions(ground);
             for step in before.into_iter().chain([backup]).chain(after) {
                 self.run.cancel.refuse_new_work().await?;
                 let only = if step.path == backup.path { Some(&hosts[..]) } else { None };
-                self.repeat(step, only, count).await.map_err(|halt| self.not_saved(backup, halt))?;
+                self.repeat(step, &ground.pass, only, count).await.map_err(|halt| self.not_saved(backup, halt))?;
             }
             let keys = |copies: &[OldCopy]| copies.iter().map(|copy| copy.unit.start.key).collect::<Vec<_>>();
             if keys(&self.due_copies(ground)) == keys(&copies) {
@@ -239,18 +237,21 @@ impl<'a> Recheck<'a> {
     }
 
     /// Runs a finished step again, on all its hosts or `only` some, for the copy after so many.
-    async fn repeat(&self, step: &Step, only: Option<&[&str]>, copies: usize) -> Result<(), Halt> {
+    async fn repeat(&self, step: &Step, pass: &[u32], only: Option<&[&str]>, copies: usize) -> Result<(), Halt> {
         let run = self.run;
         let (mut units, pass) = run.log.with_state(|state| {
-            let last = last_copies(state, step, &self.at.pass)
-                .into_iter()
-                .filter_map(|copy| state.last_attempt(&copy.start.unit));
+            let made = last_copies(state, step, pass);
+            let last = made.iter().filter_map(|copy| state.last_attempt(&copy.start.unit));
             let units: HashMap<Unit, u32> =
                 last.map(|attempt| (attempt.start.unit.done(), attempt.start.unit.attempt)).collect();
-            (units, opening(state, self.at, step).map(|opening| opening.pass.clone()).unwrap_or_default())
+            let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
+            let opening = openings.rev().find(|opening| pass.starts_with(&opening.pass));
+            (units, opening.map(|opening| opening.pass.clone()).unwrap_or_default())
         });
         units.retain(|unit, _| only.is_none_or(|only| only.contains(&unit.host())));
-        let place = run.progress.loops.place_of(self.at, step, self.at.scope.index());
+        let item = if step.flow.has_items() { None } else { units.keys().find_map(|unit| unit.item) };
+        let place = run.progress.loops.place_of(self.at, step, item);
+        let place = place.with(place.scope.back_in_pass(step, &pass));
         let place = place.back_at(step, &pass, &units.keys().map(Unit::host).collect::<Vec<_>>());
         let redo = RedoWork { steps: [step.path.clone()].into(), units, copies: Some(copies), ..RedoWork::default() };
         run.driver.walk_again(run, &place.doing_again(redo), step).await.map_err(|(_, halt)| halt)

@@ -4,6 +4,8 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use indexmap::IndexSet;
+
 use crate::position::{WalkPosition, is_in_always};
 use crate::stop::Halt;
 use refloat_action::guard::{Guard, GuardTruth};
@@ -37,7 +39,7 @@ pub(super) enum GroundKind<'a> {
 
 impl<'a> GroundKind<'a> {
     /// Those of an earlier step.
-    fn all_of(book: &Runbook, step: &'a Step) -> Vec<Self> {
+    fn all_of(step: &'a Step) -> Vec<Self> {
         let own = match &step.body {
             _ if !step.passed_guards().is_empty() => Some(Self::Guards),
             _ if step.ending().is_some() => Some(Self::End),
@@ -46,7 +48,7 @@ impl<'a> GroundKind<'a> {
                 GateInput::Answer { found, .. } if found.has_values() => Some(Self::Offer(gate)),
                 _ => None,
             },
-            _ => book.is_backup(step).then_some(Self::Backup),
+            _ => None,
         };
         own.into_iter().chain(has_result(step).then_some(Self::Result)).collect()
     }
@@ -190,35 +192,45 @@ impl<'a> Recheck<'a> {
         let book = &self.run.plan.runbook;
         let is_cleanup = |step: &Step| book.around(step).iter().any(|group| is_in_always(group, step));
         let earlier = book.leading_to(self.step).into_iter().filter(|step| !is_cleanup(step));
-        let earlier = earlier.flat_map(|step| GroundKind::all_of(book, step).into_iter().map(move |kind| (step, kind)));
+        let earlier = earlier.flat_map(|step| GroundKind::all_of(step).into_iter().map(move |kind| (step, kind)));
         // earlier batches of the step itself, and the hosts on which it had nothing to do
         let own = has_result(self.step).then_some((self.step, GroundKind::Result));
         let all = earlier.chain(own).filter_map(|(step, kind)| self.ground(step, kind));
-        all.chain(self.backups_of_finished_loops()).filter(|ground| self.counts(ground)).chain(self.coming()).collect()
+        all.chain(self.backups()).filter(|ground| self.counts(ground)).chain(self.coming()).collect()
     }
 
-    /// The guards of a finished batch or item have done their work, but a later loss still rests on its backup.
-    fn backups_of_finished_loops(&self) -> impl Iterator<Item = Ground<'a>> {
+    /// The backups before the step, also those of finished batches and items. The guards of
+    /// those have done their work, but a later loss still rests on their copies.
+    fn backups(&self) -> Vec<Ground<'a>> {
         let book = &self.run.plan.runbook;
-        let is_finished = |step: &&&Step| {
-            let mut loops = book.around(step);
-            loops.retain(|group| group.flow.has_items() || group.flow.rolling.is_some());
-            !loops.is_empty() && loops.iter().all(|group| !group.encloses(&self.step.path))
-        };
-        let backups = self.all[..self.position(&self.step.path)]
-            .iter()
-            .filter(|step| book.is_backup(step) && !is_hook(&step.path));
-        let backups: Vec<&Step> = backups.filter(is_finished).copied().collect();
-        backups.into_iter().filter(|step| self.run.skips.reason(step).is_none()).map(|step| Ground {
-            step,
-            at: self.at.with(self.at.scope.around(&step.path)),
-            hosts: Vec::new(),
-            pass: Vec::new(),
-            kind: GroundKind::Backup,
-            sources: Vec::new(),
-            aged: Vec::new(),
-            age: Duration::ZERO,
-        })
+        let mut grounds = Vec::new();
+        for &step in self.all[..self.position(&self.step.path)].iter().filter(|step| book.is_backup(step)) {
+            let (shared, own): (Vec<_>, Vec<_>) =
+                book.around(step).into_iter().partition(|group| group.encloses(&self.step.path));
+            let is_beside =
+                shared.iter().max_by_key(|group| group.path.len()).is_some_and(|group| group.flow.parallel_steps);
+            let is_apart = is_hook(&step.path) || own.iter().any(|group| group.is_late() || is_in_always(group, step));
+            if is_beside || is_apart || self.run.skips.reason(step).is_some() {
+                continue;
+            }
+            let loops = |group: &&Step| usize::from(group.flow.has_items()) + usize::from(group.flow.rolling.is_some());
+            let here = &self.at.pass[..shared.iter().map(loops).sum::<usize>().min(self.at.pass.len())];
+            let passes: IndexSet<Vec<u32>> = self.run.log.with_state(|state| {
+                let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
+                openings.filter(|opening| opening.pass.starts_with(here)).map(|opening| opening.pass.clone()).collect()
+            });
+            grounds.extend(passes.into_iter().map(|pass| Ground {
+                step,
+                at: self.at.with(self.at.scope.around(&step.path)),
+                hosts: Vec::new(),
+                pass,
+                kind: GroundKind::Backup,
+                sources: Vec::new(),
+                aged: Vec::new(),
+                age: Duration::ZERO,
+            }));
+        }
+        grounds
     }
 
     /// Whether the step still rests on a ground.
@@ -250,8 +262,6 @@ impl<'a> Recheck<'a> {
         let is_current = step.path == self.step.path;
         let (hosts, pass) = run.log.with_state(|state| {
             let has_run = |opening: &&StepOpening| match kind {
-                // a backup counts also if the attempt to repeat it has failed
-                GroundKind::Backup => true,
                 GroundKind::Result => {
                     !opening.seen.is_empty()
                         && (is_current || opening.outcome.as_ref().is_some_and(StepOutcome::is_good))

@@ -94,12 +94,13 @@ impl Run {
             StepBody::Group(members) => {
                 let at = at.inside(EnteredGroup::default());
                 self.leave_again(&at, step, &mut tally, &left);
-                let at = at.inside(EnteredGroup::new(step, hosts, hosts, tally));
+                let inside = at.inside(EnteredGroup::new(step, hosts, hosts, tally));
                 for batch in batches(state, step, &at.pass) {
-                    let at = batch.map_or_else(|| at.same(), |number| at.in_pass([&at.pass[..], &[number]].concat()));
-                    let at = at.with_results_of_batch(step, &[]);
-                    self.replay(&at, state, members);
-                    self.replay(&at, state, &step.flow.always);
+                    let pass: Vec<u32> = at.pass.iter().copied().chain(batch).collect();
+                    let in_batch = |at: &WalkPosition| at.in_pass(pass.clone()).with_results_of_batch(step, &[]);
+                    self.replay(&in_batch(&inside), state, members);
+                    // a host that fails there leaves the group around this one
+                    self.replay(&in_batch(&at), state, &step.flow.always);
                 }
             }
             StepBody::Use(uses) => self.replay_part(&at.inside(EnteredGroup::default()), state, step, uses, hosts),

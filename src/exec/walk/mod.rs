@@ -315,7 +315,15 @@ impl Run {
         }
         let here = |halt: Halt| (step.path.clone(), halt);
         let at = at.inside(EnteredGroup::default());
+        let all = hosts.clone();
         self.leave_as_before(&at, step, &mut hosts, tally);
+        if let Some(memory) = &self.memory
+            && hosts.is_empty()
+            && !all.is_empty()
+        {
+            // an undo needs the items and outputs that they had
+            self.replay_batches(&at, &memory.state, step, &all);
+        }
         let meant = match self.wanted(&at, step, hosts.clone()).await {
             // drops the hosts whose `when` is false, and unreachable hosts where `reach` allows it
             Ok(Wanted::Yes(meant)) => meant,
@@ -323,7 +331,11 @@ impl Run {
             // unreachable hosts count as failed before the first batch
             Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await.map_err(here)? => {
                 let reached = hosts.iter().filter(|host| !stop.hosts.contains(host)).cloned().collect();
-                self.filter_by_when(&at, step, reached).map_err(here)?
+                let meant = self.filter_by_when(&at, step, reached).map_err(here)?;
+                if meant.is_empty() {
+                    return Ok(StepSuccess::Skipped(SkipCause::BatchFailed));
+                }
+                meant
             }
             Err(halt) => return Err(here(halt)),
         };

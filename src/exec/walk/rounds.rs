@@ -70,7 +70,7 @@ impl Run {
             Err(Halt::Stop(_)) => hosts.clone(),
             Err(halt) => return Err(here(halt)),
         };
-        let undone = self.memory.as_ref().is_some_and(|memory| memory.is_wanted_again(&step.path, &at.pass));
+        let undone = self.memory.as_ref().is_some_and(|memory| memory.is_wanted_again(step, &at.pass));
         let before = if undone || at.redo.steps.contains(&step.path) {
             RoundEnds::default()
         } else {

@@ -187,11 +187,14 @@ fn knows_of_other_runs(history: &History, command: &Command) -> Checked {
     let process = &history.processes[command.process];
     let there = || history.commands.iter().filter(|other| other.host == command.host && other.began < process.began);
     let Some(last) = there().rfind(|other| history.run_of(other) == process.run) else { return Ok(()) };
-    let Some(later) = there().find(|other| other.began > last.began) else { return Ok(()) };
-    let other = history.run_of(later);
-    let was_named = questions_of(history, &process.run).any(|it| it.answer.is_some() && it.message.contains(other));
-    let is_named = process.typed.takeover.as_deref() == Some(other);
-    require(was_named || is_named || process.typed.verb != person::Verb::Resume, || {
+    let later: Vec<&str> =
+        there().filter(|other| other.began > last.began).map(|other| history.run_of(other)).collect();
+    let was_named = later.is_empty()
+        || later.iter().any(|other| {
+            questions_of(history, &process.run).any(|it| it.answer.is_some() && it.message.contains(other))
+                || process.typed.takeover.as_deref() == Some(other)
+        });
+    require(was_named || process.typed.verb != person::Verb::Resume, || {
         Rule::RunsTakeTurns.broken("a run that was overtaken goes on without a question", &command.line)
     })
 }

@@ -126,6 +126,9 @@ impl Walk<'_> {
             Progress::Unknown => (can_repeat || unit.undo == UndoState::Undone) && is_repeated,
             _ => false,
         };
+        if !is_due && progress == Progress::Done {
+            self.passed.insert(turn);
+        }
         Ok(if is_due { Progress::Due } else { progress })
     }
 

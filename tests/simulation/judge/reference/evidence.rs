@@ -1,6 +1,6 @@
 //! What a change rests on. That must still be true when it starts, unless a person was told and has said yes.
 
-use refloat_event::QuestionKind;
+use refloat_event::{EventKind, QuestionKind, UnitStart};
 
 use super::place::Place;
 use super::read::Output;
@@ -11,7 +11,7 @@ use crate::stage::history::Command;
 use crate::stage::world::{Effect, World};
 use crate::story::book::{Argument, Body, Condition, Host, Id, Loop, Selector, Step};
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum Fact {
     Healthy(Id, Host),
     /// `verify` or `done_when` has seen this effect.
@@ -143,7 +143,20 @@ impl Walk<'_> {
             return is_result && work.any(|it| it.line.verb == Verb::Restart);
         }
         let mut tasks = self.memory.answers.keys().filter(|turn| self.step(turn.step).body == Body::Manual);
-        work.any(|it| matches!(it.line.verb, Verb::Change | Verb::Restart)) || tasks.any(|turn| is_later(turn.step))
+        // a command that never arrived may have run, as far as the run can know
+        let may_have_run = history.journal.iter().any(|(run, moment, event)| {
+            let EventKind::UnitsStarted { units } = &event.kind else { return false };
+            let is_there = |unit: &UnitStart| {
+                Host::parse(unit.unit.host()) == Some(fact.host()) && Id::parse(&unit.unit.step).is_some_and(is_later)
+            };
+            *run == self.process.run
+                && *moment < self.process.began
+                && self.was_troubled(fact.host())
+                && units.iter().any(is_there)
+        });
+        may_have_run
+            || work.any(|it| matches!(it.line.verb, Verb::Change | Verb::Restart))
+            || tasks.any(|turn| is_later(turn.step))
     }
 
     pub fn require_evidence(&mut self, step: &Step, command: &Command, place: &Place<'_>) -> Flow {

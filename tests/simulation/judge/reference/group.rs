@@ -73,7 +73,7 @@ impl<'a> Walk<'a> {
         }
         let may_be_cut_off = !step.always().is_empty()
             && self.processes().any(|it| it.ended < self.process.began && it.interrupted.is_some());
-        if may_be_cut_off && is_open && self.units_in(step.members(), &inside).next().is_some() && self.guess() {
+        if may_be_cut_off && is_open && self.guess() {
             return self.always(step, &inside, Err(Halt::Refused));
         }
         let counts_hosts = step.keys.rolling.is_some() || step.keys.tolerate.is_some();
@@ -219,6 +219,9 @@ impl<'a> Walk<'a> {
         let presumed_outside = std::mem::take(&mut self.presumed_gone);
         let mut joined = self.frames.clone();
         let mut grounds = Vec::new();
+        let backups_before = self.backups.clone();
+        let mut backups = Vec::new();
+        let mut has_lost_data = false;
         let mut halts = Vec::new();
         let mut presumed = BTreeSet::new();
         let mut end: Moment = self.now;
@@ -231,6 +234,10 @@ impl<'a> Walk<'a> {
             }
             end = end.max(self.now);
             grounds.extend(self.grounds.drain(start.2..));
+            // a branch does not rest on the backup of another
+            let own = std::mem::replace(&mut self.backups, backups_before.clone());
+            has_lost_data |= !own.starts_with(&backups_before);
+            backups.extend(own.into_iter().filter(|backup| !backups_before.contains(backup)));
             for (all, own) in joined.iter_mut().zip(&self.frames) {
                 all.gone.extend(own.gone.difference(&self.presumed_gone));
                 all.tally.failed.extend(&own.tally.failed);
@@ -239,6 +246,10 @@ impl<'a> Walk<'a> {
         }
         self.now = end;
         self.grounds.extend(grounds);
+        if has_lost_data {
+            self.backups.clear();
+        }
+        self.backups.extend(backups);
         presumed.retain(|host| joined.iter().all(|frame| !frame.gone.contains(host)));
         for frame in &mut joined {
             frame.gone.extend(&presumed);

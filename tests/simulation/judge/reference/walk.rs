@@ -6,7 +6,7 @@ use refloat_event::{QuestionKind, Verdict};
 
 use super::evidence::Fact;
 use super::guess::Guesses;
-use super::memory::{Memory, UndoState};
+use super::memory::{Memory, Turn, UndoState};
 use super::place::{Frame, Place, Redo};
 use super::read::Output;
 use crate::judge::{Rule, Violation};
@@ -69,6 +69,8 @@ pub struct Walk<'a> {
     pub backups: Vec<Fact>,
     /// The steps whose work an `always` may have released, and that were not repeated.
     pub released: Vec<Id>,
+    /// The turns of earlier processes that this one has taken for done.
+    pub passed: BTreeSet<Turn>,
     /// The hosts whose failure was tolerated.
     pub departed: BTreeSet<Host>,
     /// Whether it has gone on after a failure, by `on_failure: continue`.
@@ -107,6 +109,7 @@ impl<'a> Walk<'a> {
             grounds: Vec::new(),
             backups: Vec::new(),
             released: Vec::new(),
+            passed: BTreeSet::new(),
             departed: BTreeSet::new(),
             has_failed: false,
             hidden_end: None,
@@ -144,11 +147,18 @@ impl<'a> Walk<'a> {
         let redo = match (typed.retry_failed, typed.skip.is_empty()) {
             (true, _) => Redo::UndoneAndFailed,
             (false, false) => Redo::Undone,
+            // an unknown outcome that has caused an undo does not come again
+            (false, true)
+                if self.may_have_undone() && self.processes().any(|it| !it.troubled.is_empty()) && self.guess() =>
+            {
+                Redo::Undone
+            }
             (false, true) => Redo::Nothing,
         };
         if typed.verb == person::Verb::Resume {
             self.reach_rule(Rule::InterruptionChangesNothing);
         }
+        self.wait_for_question_about_other_runs();
         if redo > Redo::Nothing {
             self.finish_undo()?;
         }
@@ -160,6 +170,14 @@ impl<'a> Walk<'a> {
         match ended {
             Err(halt) if self.story.book.undoes_on_failure => Err(self.undo_after(halt, |_| true)),
             ended => ended,
+        }
+    }
+
+    fn wait_for_question_about_other_runs(&mut self) {
+        let others = || self.history.processes.iter().filter(|it| !it.run.is_empty() && it.run != self.process.run);
+        let first = self.own_questions().next().filter(|question| question.kind == QuestionKind::Recheck);
+        if let Some(question) = first.filter(|question| others().any(|other| question.message.contains(&other.run))) {
+            self.wait_for(question.answered);
         }
     }
 
@@ -196,6 +214,7 @@ impl<'a> Walk<'a> {
         match exit {
             Exit::Ended(Verdict::Recovered | Verdict::HandedOver) if due == Some(exit) => {
                 self.reach_rule(Rule::SuccessIsWhole);
+                self.require_nothing_undone()?;
                 self.require_one_secret()
             }
             _ if due == Some(exit) => Ok(()),
@@ -206,6 +225,20 @@ impl<'a> Walk<'a> {
             _ if due.is_none() || self.is_interrupted() => Ok(()),
             _ => Err(Rule::AsWritten.broken("it fails, though every step is done", detail)),
         }
+    }
+
+    /// A run that succeeds has undone only the work of hosts that have failed.
+    fn require_nothing_undone(&self) -> Result<(), Violation> {
+        let has_failed = |host| {
+            self.memory.left.iter().any(|turn| turn.host == host) || host.is_some_and(|it| self.departed.contains(&it))
+        };
+        let undone = self.memory.units.iter().find(|(turn, unit)| {
+            unit.undo == UndoState::Undone && !has_failed(turn.host) && self.passed.contains(*turn)
+        });
+        undone.map_or(Ok(()), |(_, unit)| {
+            Err(Rule::SuccessIsWhole
+                .broken("it ends well, though a change is undone", &self.history.commands[unit.command].line))
+        })
     }
 
     /// False in the first walk.

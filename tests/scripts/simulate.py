@@ -1,0 +1,99 @@
+"""`make simulate` and `make simulate-red`: builds the simulation with optimizations, and runs a search.
+
+Usage: simulate.py [red [MISTAKE...]]
+
+N is the number of stories and SEED the first one. STORY is a file to replay; with JOURNAL=1, its events are shown too.
+`red` builds a copy with all of tests/simulation/mistakes.toml, and turns on one at a time.
+"""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import tomllib
+from collections.abc import Generator
+from contextlib import closing
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+TARGET = (ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "simulate").resolve()
+SEARCH = ["--ignored", "--nocapture", "search"]
+SWITCH = '''
+fn planted(mistake: &str) -> bool {
+    static CHOSEN: std::sync::OnceLock<String> = std::sync::OnceLock::new();
+    CHOSEN.get_or_init(|| std::env::var("MISTAKE").unwrap_or_default()) == mistake
+}
+'''
+
+
+def build(workspace: Path) -> str:
+    """Unlike a release build, this keeps the checks of overflows, and compiles a change to the executor in a minute or two."""
+    command = ["cargo", "test", "--locked", "-p", "refloat-simulation", "--test", "simulation", "--no-run"]
+    command += ["--config", "profile.dev.opt-level=1", "--config", "profile.dev.package.refloat-exec.incremental=true"]
+    command += ["--target-dir", str(TARGET), "--message-format", "json-render-diagnostics"]
+    output = subprocess.run(command, cwd=workspace, stdout=subprocess.PIPE, text=True, check=True).stdout
+    artifacts = [json.loads(line) for line in output.splitlines()]
+    return str(next(it["executable"] for it in reversed(artifacts) if it.get("executable")))
+
+
+def plant(workspace: Path, name: str, mistake: dict[str, str]) -> None:
+    file = workspace / "src/exec" / mistake["file"]
+    text = file.read_text()
+    if text.count(mistake["right"]) != 1:
+        sys.exit(f"{mistake['file']} has changed, so the mistake {name} no longer applies.")
+    wrong = mistake["wrong"].replace("PLANTED", f'crate::planted("{name}")')
+    file.write_text(text.replace(mistake["right"], wrong))
+
+
+def broken_rules(program: str, mistake: str) -> Generator[tuple[int, str], None, None]:
+    """The seeds that break a rule, each with its charge. Closing this ends the search."""
+    env = {"N": "2000", "SEED": "0"} | {name: value for name, value in os.environ.items() if value} | {"MISTAKE": mistake}
+    with subprocess.Popen([program, *SEARCH], env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as search:
+        try:
+            for line in search.stdout or []:
+                if "stories were played" in line:
+                    return
+                if found := re.match(r"Seed (\d+) breaks (.*)", line):
+                    yield int(found[1]), found[2]
+        finally:
+            search.kill()
+
+
+def red(chosen: list[str]) -> int:
+    mistakes = tomllib.loads((ROOT / "tests/simulation/mistakes.toml").read_text())
+    with tempfile.TemporaryDirectory() as folder:
+        workspace = Path(folder)
+        for name in ["Cargo.toml", "Cargo.lock", "build.rs", "benches", "src", "tests", "runbooks", "docs", "assets"]:
+            if (ROOT / name).exists():
+                subprocess.run(["cp", "-a", ROOT / name, workspace], check=True)
+        for name, mistake in mistakes.items():
+            plant(workspace, name, mistake)
+        with (workspace / "src/exec/lib.rs").open("a") as lib:
+            lib.write(SWITCH)
+        program = shutil.copy(build(workspace), workspace / "simulation")
+        # The copy shares the build folder, and cargo would take its newer executor for that of the project.
+        (ROOT / "src/exec/lib.rs").touch()
+        broken_anyway = {seed for seed, _ in broken_rules(str(program), "")}
+        missed = []
+        for name in chosen or mistakes:
+            with closing(broken_rules(str(program), name)) as search:
+                found = next(((seed, charge) for seed, charge in search if seed not in broken_anyway), None)
+            print(f"{name}: seed {found[0]} breaks {found[1]}" if found else f"{name}: NOT FOUND", flush=True)
+            missed += [] if found else [name]
+    print(f"{len(chosen or mistakes) - len(missed)} of {len(chosen or mistakes)} mistakes were found.")
+    return 1 if missed else 0
+
+
+def main(arguments: list[str]) -> int:
+    if arguments[:1] == ["red"]:
+        return red(arguments[1:])
+    env = {"N": "10000", "SEED": f"{int(time.time())}000000"} | {name: value for name, value in os.environ.items() if value}
+    return subprocess.run([build(ROOT), *SEARCH], env=env, check=False).returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
