@@ -49,9 +49,14 @@ def plant(workspace: Path, name: str, mistake: dict[str, str]) -> None:
     file.write_text(text.replace(mistake["right"], wrong))
 
 
-def broken_rules(program: str, mistake: str) -> Generator[tuple[int, str], None, None]:
+def settings(**defaults: str) -> dict[str, str]:
+    """The environment. make passes an unset variable as an empty one."""
+    return {"N": "10000", **defaults} | {name: value for name, value in os.environ.items() if value}
+
+
+def broken_rules(program: str, **chosen: str) -> Generator[tuple[int, str], None, None]:
     """The seeds that break a rule, each with its charge. Closing this ends the search."""
-    env = {"N": "2000", "SEED": "0"} | {name: value for name, value in os.environ.items() if value} | {"MISTAKE": mistake}
+    env = settings(SEED="0") | chosen
     with subprocess.Popen([program, *SEARCH], env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as search:
         try:
             for line in search.stdout or []:
@@ -61,6 +66,12 @@ def broken_rules(program: str, mistake: str) -> Generator[tuple[int, str], None,
                     yield int(found[1]), found[2]
         finally:
             search.kill()
+
+
+def find(program: str, mistake: str) -> tuple[int, str] | None:
+    """The first seed that breaks a rule with this mistake, and none without it."""
+    with closing(broken_rules(program, MISTAKE=mistake)) as search:
+        return next((found for found in search if not list(broken_rules(program, N="1", SEED=str(found[0])))), None)
 
 
 def red(chosen: list[str]) -> int:
@@ -74,14 +85,12 @@ def red(chosen: list[str]) -> int:
             plant(workspace, name, mistake)
         with (workspace / "src/exec/lib.rs").open("a") as lib:
             lib.write(SWITCH)
-        program = shutil.copy(build(workspace), workspace / "simulation")
+        program = str(shutil.copy(build(workspace), workspace / "simulation"))
         # The copy shares the build folder, and cargo would take its newer executor for that of the project.
         (ROOT / "src/exec/lib.rs").touch()
-        broken_anyway = {seed for seed, _ in broken_rules(str(program), "")}
         missed = []
         for name in chosen or mistakes:
-            with closing(broken_rules(str(program), name)) as search:
-                found = next(((seed, charge) for seed, charge in search if seed not in broken_anyway), None)
+            found = find(program, name)
             print(f"{name}: seed {found[0]} breaks {found[1]}" if found else f"{name}: NOT FOUND", flush=True)
             missed += [] if found else [name]
     print(f"{len(chosen or mistakes) - len(missed)} of {len(chosen or mistakes)} mistakes were found.")
@@ -91,7 +100,7 @@ def red(chosen: list[str]) -> int:
 def main(arguments: list[str]) -> int:
     if arguments[:1] == ["red"]:
         return red(arguments[1:])
-    env = {"N": "10000", "SEED": f"{int(time.time())}000000"} | {name: value for name, value in os.environ.items() if value}
+    env = settings(SEED=f"{int(time.time())}000000")
     return subprocess.run([build(ROOT), *SEARCH], env=env, check=False).returncode
 
 
