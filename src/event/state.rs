@@ -440,7 +440,7 @@ impl RunState {
                 self.left.push(LeftHost { step, host, reason: reason.clone(), pass: pass.clone() });
             }
             EventKind::StepClosed { step, phase, outcome, without, .. } => {
-                self.close_step(at, step, *phase, outcome, without)?
+                self.close_step(at, step, *phase, outcome, without)?;
             }
             EventKind::DutyOpened { step, host, reason } => self.open_duty(at, step, host, reason)?,
             EventKind::DutyClosed { step, host, by, reason, done, replaced_by } => {

@@ -69,9 +69,13 @@ def broken_rules(program: str, **chosen: str) -> Generator[tuple[int, str], None
 
 
 def find(program: str, mistake: str) -> tuple[int, str] | None:
-    """The first seed that breaks a rule with this mistake, and none without it."""
+    """The first seed that breaks a rule with this mistake, and none without it. Pauses are random, so it must do that twice."""
+
+    def breaks(seed: int, mistake: str) -> bool:
+        return bool(list(broken_rules(program, N="1", SEED=str(seed), MISTAKE=mistake)))
+
     with closing(broken_rules(program, MISTAKE=mistake)) as search:
-        return next((found for found in search if not list(broken_rules(program, N="1", SEED=str(found[0])))), None)
+        return next((found for found in search if breaks(found[0], mistake) and not breaks(found[0], "")), None)
 
 
 def red(chosen: list[str]) -> int:
