@@ -56,7 +56,7 @@ fn every_key_has_a_valid_example() {
     env.write("runbooks/doc/settings.part.yaml", "part: doc/settings\ndefaults: { sudo: true }\n");
     env.write(
         "runbooks/shop/survey.yaml",
-        &manual::read("docs/diagnose.md")
+        &manual::read("docs/surveys.md")
             .blocks()
             .into_iter()
             .find(|(language, _)| *language == "yaml")
