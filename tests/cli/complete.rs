@@ -47,7 +47,7 @@ fn help_prints_the_manual() {
     let env = TestEnv::new();
     let page = |name: &str| std::fs::read_to_string(manual::root().join("docs").join(name)).expect("a page");
     assert_eq!(env.ends(0, "help language").out, page("language.md"));
-    assert_eq!(env.ends(0, "help diagnose.md#surveys").out, page("diagnose.md"));
+    assert_eq!(env.ends(0, "help diagnose.md#corrupt-files").out, page("diagnose.md"));
     env.ends(0, "help diagnose").is(0, "Usage: refloat diagnose");
     env.ends(0, "help topics").is(0, "assistants");
     env.ends(2, "help langauge").is(2, "did you mean `language`?");
