@@ -470,8 +470,8 @@ that host stay.
 After a point of no return, a run cannot be undone; refloat then says how to continue. To continue an interrupted undo, repeat \
 the command.
 
-Hosts keep the data for an undo until another run has changed them and ended. That of a run that has failed, or has open \
-duties, stays until the run is done or undone, or until you delete it with --discard.
+Hosts keep the data for an undo for at least a week. That of a run that has failed, or has open duties, \
+stays until the run is done or undone, or until you delete it with --discard.
 
 PLAN is the first 8 or more digits of the plan's digest, which `refloat report` shows.
 
