@@ -129,9 +129,22 @@ impl Guards<'_> {
         hosts: Vec<String>,
     ) -> Result<(), Halt> {
         if !step.done_when.is_empty() && (step.hosts.is_none() || !hosts.is_empty()) {
-            self.wait_until_done(at, step, &hosts).await?;
+            self.require_done(at, step, &hosts).await?;
         }
         self.verify(at, step, &[done, hosts].concat()).await
+    }
+
+    /// A service that a reboot has started may put back what a file action has taken away, and no wait mends that.
+    async fn require_done(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+        if step.writes_files() {
+            if let Some(judgements) = self.done_on_all(at, step, hosts).await? {
+                return Ok(self.write_judgements(&step.path, &judgements).await?);
+            }
+            let placements = at.placements(step, hosts)?;
+            let executors: Vec<&str> = placements.iter().map(|placement| placement.executor.as_str()).collect();
+            Box::pin(self.require_stopped(at, step, &executors)).await?;
+        }
+        self.wait_until_done(at, step, hosts).await
     }
 
     /// Polls guards. Returns the last judgements, and whether the guards held in time.
