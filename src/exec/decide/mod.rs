@@ -14,5 +14,6 @@ pub(crate) mod memory;
 pub(crate) mod outdated;
 pub(crate) mod reentry;
 mod retry;
+pub(crate) mod rolled_back;
 pub(crate) mod rounds;
 pub(crate) mod skip;

@@ -2,7 +2,8 @@
 
 use crate::outputs::readers;
 use crate::position::WalkPosition;
-use refloat_event::{RunState, UnitPhase};
+use refloat_base::ids::UnitKey;
+use refloat_event::{RunState, StepOpening, UnitPhase};
 use refloat_runbook::{Step, names_in};
 
 use super::memory::ResumeMemory;
@@ -25,10 +26,15 @@ pub(crate) fn has_outdated_when(state: &RunState, at: &WalkPosition, step: &Step
     let is_source =
         |other: &&Step| ids.contains(&other.id.value.as_str()) && other.changes_hosts() && !step.encloses(&other.path);
     let sources = at.scope.book().own_steps().into_iter().filter(is_source).filter(|other| other.path != step.path);
-    let mut keys =
-        sources.filter_map(|source| state.step(&source.path, UnitPhase::Apply)).flat_map(|known| &known.units);
-    keys.any(|key| {
-        let is_here = |pass: &[u32]| pass.starts_with(&at.pass) || at.pass.starts_with(pass);
+    let is_here = |pass: &[u32]| pass.starts_with(&at.pass) || at.pass.starts_with(pass);
+    let is_newer = |key: &UnitKey| {
         state.place_of(key) >= Some(opening.units_before) && state.unit(key).is_some_and(|unit| is_here(&unit.pass))
-    })
+    };
+    // a retry starts no unit if only a `verify` had failed
+    let was_reopened = |source: &StepOpening| {
+        is_here(&source.pass) && !source.units.is_empty() && source.units_before >= opening.units_before
+    };
+    sources
+        .filter_map(|source| state.step(&source.path, UnitPhase::Apply))
+        .any(|known| known.units.iter().any(is_newer) || known.openings.iter().any(was_reopened))
 }

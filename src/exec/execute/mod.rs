@@ -104,6 +104,8 @@ impl Run {
             Err(Halt::Journal(error)) => return Err(error),
         }
         let ended = self.walk(at).await?;
+        let ended =
+            ended.and_then(|()| self.require_nothing_rolled_back(None).map_err(|stop| (String::new(), stop.into())));
         let went_on = std::mem::take(&mut *self.progress.went_on.lock());
         // a hand-over answers a failure, but no unknown outcome
         let is_known = || {

@@ -10,7 +10,7 @@ use crate::position::{WalkPosition, is_in_always};
 use crate::stop::Halt;
 use refloat_action::guard::{Guard, GuardTruth};
 use refloat_base::hooks::is_hook;
-use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
+use refloat_event::{LeftHost, RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
 use refloat_plan as plan;
 use refloat_runbook::{Gate, GateInput, Runbook, Step, StepBody, UseStep, expressions_of, is_live, names_in};
 use refloat_template::{AnyText, Expr};
@@ -269,7 +269,11 @@ impl<'a> Recheck<'a> {
                 _ => has_passed(opening),
             };
             let opening = opening(state, self.at, step).filter(has_run)?;
-            let has_left = |host: &String| state.left().iter().any(|left| left.host == *host);
+            // a retry comes back to a host that has since failed at a later step
+            let is_back = |left: &LeftHost| {
+                self.hosts.contains(&left.host) && self.position(&left.step) > self.position(&self.step.path)
+            };
+            let has_left = |host: &String| state.left().iter().any(|left| left.host == *host && !is_back(left));
             let seen: HashSet<Option<&String>> = opening.seen.keys().map(|(_, host)| host.as_ref()).collect();
             let has_no_result = |host: &String| {
                 !seen.contains(&Some(host)) && !seen.contains(&None) || is_current && self.hosts.contains(host)

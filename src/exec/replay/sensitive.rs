@@ -4,23 +4,31 @@ use crate::decide::begun::goes_on_from_journal;
 use crate::outputs::readers;
 use crate::position::{RedoWork, WalkPosition, is_in_always, is_within};
 use crate::run::Run;
-use crate::stop::{HaltedStep, RunStop, StopKind};
+use crate::stop::{HaltedStep, RunStop, StopKind, on_failure};
 use refloat_action::fleet::Placement;
 use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{UnitPhase, UnitState};
-use refloat_runbook::{Gate, GateInput, Step, StepBody};
+use refloat_runbook::{Gate, GateInput, OnFailure, Step, StepBody};
 
 impl Run {
     /// Whether a finished step provides a sensitive value that a pending step reads.
     pub(crate) fn is_needed_again(&self, at: &WalkPosition, step: &Step) -> bool {
         let Some(memory) = &self.memory else { return false };
+        let book = &self.plan.runbook;
+        let undoes = |on_failure: Option<OnFailure>| matches!(on_failure, Some(OnFailure::Undo | OnFailure::Ask));
+        // a rollback waits for no question, so its secrets are asked for now
+        let may_be_rolled_back = |reader: &Step| {
+            let is_open = |group: &Step| undoes(on_failure(group)) && !memory.is_finished(at, group);
+            reader.undo_entries().next().is_some()
+                && (undoes(Some(book.on_failure)) || book.around(reader).into_iter().any(is_open))
+        };
         step.and_inside().into_iter().any(|source| {
             // a reader inside a group is not finished before that group is
             let is_to_come = |reader: &Step| {
                 let around = self.plan.runbook.around(reader);
                 let whole = around.into_iter().find(|group| !group.encloses(&source.path)).unwrap_or(reader);
-                self.skips.reason(reader).is_none() && !memory.is_finished(at, whole)
+                self.skips.reason(reader).is_none() && !memory.is_finished(at, whole) || may_be_rolled_back(reader)
             };
             self.is_read(at, source, &is_to_come)
         })

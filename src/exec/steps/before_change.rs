@@ -2,15 +2,20 @@
 //! [`CHECKS`].
 
 use crate::decide::attempt::Attempt;
-use crate::position::WalkPosition;
+use crate::decide::begun::goes_on_from_journal;
+use crate::decide::rolled_back::first_rolled_back;
+use crate::position::{WalkPosition, is_in_always};
 use crate::run::Run;
-use crate::stop::Halt;
+use crate::stop::{Halt, RunStop, StopKind};
 use refloat_action::RerunEffect;
 use refloat_base::ids::UnitKey;
+use refloat_base::reason::ReasonCode;
+use refloat_event::UnitPhase;
 use refloat_runbook::Step;
 
 /// In their order. Those that wait for a person come before those that ask a host, since a wait makes each earlier reading old.
-const CHECKS: [Check; 10] = [
+const CHECKS: [Check; 11] = [
+    Check::NothingRolledBack,
     Check::SameSecrets,
     Check::Consent,
     Check::Approval,
@@ -25,6 +30,8 @@ const CHECKS: [Check; 10] = [
 
 #[derive(Clone, Copy, Debug)]
 enum Check {
+    /// A plain resume does not repeat what `on_failure` has undone, and the change may need that.
+    NothingRolledBack,
     /// A resume asks for a secret again, and half of the hosts must not get another.
     SameSecrets,
     /// A destructive run needs a yes, also if no gate of its runbook has asked for one.
@@ -68,8 +75,11 @@ impl Run {
         let hosts: Vec<String> = starting.iter().map(|attempt| attempt.placement.subject.clone()).collect();
         let executors: Vec<&str> = starting.iter().map(|attempt| attempt.placement.executor.as_str()).collect();
         let keys: Vec<UnitKey> = starting.iter().map(|attempt| attempt.unit.key()).collect();
+        let is_cleanup = self.plan.runbook.around(step).iter().any(|group| is_in_always(group, step));
         for check in CHECKS.into_iter().filter(|check| check.applies_to(effect)) {
             match check {
+                Check::NothingRolledBack if is_cleanup || !goes_on_from_journal(at, step) => {}
+                Check::NothingRolledBack => self.require_nothing_rolled_back(Some(step))?,
                 Check::SameSecrets => self.require_same_secrets(at, step)?,
                 Check::Consent => Box::pin(self.require_consent(at, step)).await?,
                 Check::Approval => Box::pin(self.gates().approve_first_change(at, step)).await?,
@@ -83,5 +93,21 @@ impl Run {
             }
         }
         Ok(())
+    }
+
+    /// Keeps a plain resume from going on to a step, or to its end, without the changes that were undone.
+    pub(crate) fn require_nothing_rolled_back(&self, before: Option<&Step>) -> Result<(), RunStop> {
+        let Some(memory) = self.memory.as_ref().filter(|memory| !memory.again.goes_on()) else { return Ok(()) };
+        // after `on_failure: continue`, the runbook itself goes on without them
+        if !self.progress.went_on.lock().is_empty() {
+            return Ok(());
+        }
+        let Some(undone) = first_rolled_back(&self.plan.runbook, &memory.state, before) else { return Ok(()) };
+        // `on_failure` has to finish a rollback that was cut off
+        let is_cut_off = memory.state.open_units().any(|unit| unit.start.unit.phase == UnitPhase::Undo);
+        let kind = if is_cut_off { StopKind::Failed } else { StopKind::Unready };
+        let why = format!("`{}` was undone after a failure, and the run cannot go on without it", undone.path);
+        let retry = format!("to run it again: refloat resume {} --retry-failed", self.log.run());
+        Err(RunStop::new(kind, ReasonCode::ActionBlocked, why).next(retry))
     }
 }

@@ -52,6 +52,10 @@ impl Run {
         }
         let mut result = match reentry {
             Reentry::AfterAlways(path) => {
+                // that step may read the outputs of the others
+                if let Some(memory) = &self.memory {
+                    self.replay(&inside, &memory.state, members);
+                }
                 let why = format!(
                     "`{}` had stopped, and its `always` step `{path}` was cut off. That comes first",
                     step.path

@@ -30,6 +30,20 @@ fn resume_sees_started_service() {
 }
 
 #[test]
+fn resume_names_the_service_that_has_made_its_data_anew() {
+    let aside = "{ id: aside, move: { from: HERE/data, to: HERE/aside }, timeout: 2s, \
+                 done_when: { path: HERE/data, that: not result.exists }, verify: { path: HERE/go } }";
+    let env = env(&format!("{STOP}, {aside}"));
+    env.write("data", "old");
+    env.ends(1, RUN);
+    for (name, text) in [("go", ""), ("active", "active"), ("data", "new")] {
+        env.write(name, text);
+    }
+    env.ends(1, "resume --retry-failed").is(1, "something has started web");
+    assert_eq!(env.read("aside"), "old");
+}
+
+#[test]
 fn stop_guards_until_start_or_end_of_group() {
     for steps in [format!("{STOP}, {PUPPET}, {START}"), format!("{{ id: all, steps: [ {STOP}, {PUPPET} ] }}")] {
         let env = env(&format!("{steps}, {WRITE}"));
@@ -45,6 +59,22 @@ fn undo_moves_nothing_under_started_service() {
     env.write("data", "");
     env.ends(5, RUN).is(5, "must be stopped first");
     assert!(env.path("aside").exists());
+}
+
+#[test]
+fn plain_resume_does_not_go_on_without_undone_work() {
+    let later = "{ id: later, file: { path: HERE/later, content: new } }";
+    for last in [String::new(), format!(", {later}")] {
+        let env = env(&format!("{{ id: all, on_failure: undo, steps: [ {WRITE}, {HALTS}{last} ] }}"));
+        env.ends(1, RUN);
+        env.write("go", "");
+        for _ in 0..2 {
+            env.ends(1, "resume").is(1, "`all/write` was undone");
+        }
+        assert!(!env.path("later").exists());
+        env.ends(0, "resume --retry-failed");
+        assert_eq!(env.read("cert"), "new");
+    }
 }
 
 #[test]

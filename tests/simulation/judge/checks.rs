@@ -200,6 +200,13 @@ fn knows_of_other_runs(history: &History, command: &Command) -> Checked {
 }
 
 fn is_in_the_journal(history: &History, command: &Command) -> Checked {
+    // a host that has lost its records runs an idempotent command again, under the same key
+    let was_repeated_before = |moment: Moment| {
+        history
+            .commands
+            .iter()
+            .any(|other| other.key == command.key && command.began < other.began && other.began <= moment)
+    };
     let mut is_announced = false;
     for (_, moment, event) in history.journal.iter().filter(|(run, ..)| run == history.run_of(command)) {
         let is_own = |key: String| command.key.starts_with(&key);
@@ -207,7 +214,7 @@ fn is_in_the_journal(history: &History, command: &Command) -> Checked {
             EventKind::UnitsStarted { units } if *moment < command.began => {
                 is_announced |= units.iter().any(|unit| is_own(unit.key.to_string()));
             }
-            EventKind::UnitEnded { key, outcome, .. } if is_own(key.to_string()) => {
+            EventKind::UnitEnded { key, outcome, .. } if is_own(key.to_string()) && !was_repeated_before(*moment) => {
                 let is_true = match outcome {
                     Outcome::Changed => command.fate == Fate::Succeeded && command.ended <= *moment,
                     Outcome::Failed { .. } => command.fate == Fate::Failed && command.ended <= *moment,

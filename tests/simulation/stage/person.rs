@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use refloat_base::BoxFuture;
-use refloat_event::{EventKind, QuestionKind, UnitPhase, Verdict};
+use refloat_event::{EventKind, QuestionKind, UnitPhase, UnitStart, Verdict};
 use refloat_exec::{ApproverCalls, ExpectedAnswer, MarkedOutcome, Operator, OperatorQuestion, OperatorReply};
 use refloat_runbook::Approvers;
 use tokio::time::sleep;
@@ -180,13 +180,17 @@ fn ways_on(history: &History, last: &Process) -> Vec<Option<Typed>> {
 /// Whether the marks of a command say what a look at the hosts would show.
 fn is_truthful(history: &History, typed: &Typed) -> bool {
     typed.marks.iter().all(|(name, outcome)| {
-        let events = history.journal.iter().filter(|(run, ..)| *run == typed.run);
-        let mut starts = events.flat_map(|(.., event)| match &event.kind {
+        let events = || history.journal.iter().filter(|(run, ..)| *run == typed.run).map(|(.., event)| &event.kind);
+        let mut starts = events().flat_map(|event| match event {
             EventKind::UnitsStarted { units } => &units[..],
             _ => &[],
         });
+        // a later item of the step may have ended well
+        let has_succeeded = |start: &UnitStart| {
+            events().any(|event| matches!(event, EventKind::UnitEnded { key, outcome, .. } if *key == start.key && outcome.is_good()))
+        };
         let key = starts
-            .rfind(|start| start.unit.name() == *name && start.unit.phase == UnitPhase::Apply)
+            .rfind(|start| start.unit.name() == *name && start.unit.phase == UnitPhase::Apply && !has_succeeded(start))
             .map(|start| start.key.to_string());
         let is_done =
             history.commands.iter().any(|command| Some(&command.key) == key.as_ref() && command.fate.is_done());

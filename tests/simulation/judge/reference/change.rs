@@ -113,13 +113,18 @@ impl Walk<'_> {
         // a retry that was cut off may have recorded the start, and no more
         let mut since = self.processes().filter(|it| it.began > command.began && it.began < self.process.began);
         let may_be_on_its_way = is_repeated && since.any(|it| it.interrupted.is_some() || !it.troubled.is_empty());
+        let may_be_retried = place.redo > Redo::Nothing || may_be_on_its_way && self.may_have_undone();
+        // its check got no answer, and the next attempt has failed before it reached the host
+        let may_have_lost_an_attempt =
+            change.rerun == Rerun::Retried && place.redo == Redo::UndoneAndFailed && self.was_troubled(command.host);
         let is_due = match progress {
             _ if Some(command.began) < place.due_since => true,
             Progress::Done if place.may_repeat => is_repeated && self.guess(),
             Progress::Failed if may_be_on_its_way && self.guess() => true,
             Progress::Done if may_be_on_its_way && unit.undo == UndoState::Undone && self.guess() => true,
             Progress::Done if unit.undo == UndoState::Undone => place.redo > Redo::Nothing,
-            Progress::Done if step.body == Body::Restart && place.redo > Redo::Nothing => is_repeated && self.guess(),
+            Progress::Done if may_have_lost_an_attempt && is_repeated && self.guess() => true,
+            Progress::Done if step.body == Body::Restart && may_be_retried => is_repeated && self.guess(),
             Progress::Done => Some(command.began) < place.released && can_repeat && may_repeat && !self.guess(),
             // a retry that only now hears of the failure may stop at it
             Progress::Failed if place.redo == Redo::UndoneAndFailed => self.was_recorded(command) || !self.guess(),
@@ -236,6 +241,9 @@ impl Walk<'_> {
         hosts: &[Host],
         place: &Place<'_>,
     ) -> Flow<Vec<(Host, usize)>> {
+        if place.outside_always.is_none() {
+            self.may_stop_for_undone_work()?;
+        }
         // a host that is away, or a changed world, stops the step before it starts anywhere
         let is_next = |host: &Host| {
             let mut own = self.commands.iter().map(|it| &self.history.commands[*it].line);
@@ -264,6 +272,10 @@ impl Walk<'_> {
         let mut started = Vec::new();
         for (host, value) in hosts.iter().zip(values) {
             let item = if step.body == Body::Restart { NOTHING.to_owned() } else { place.item_text() };
+            // a restart does not show its item, so that of a host that was away may be the one of a later item
+            if step.body == Body::Restart && place.item.is_some() && self.was_troubled(*host) && self.guess() {
+                continue;
+            }
             let Some(index) = self.take_command(false, step.id, *host, &item)? else { continue };
             self.check_command(step, change, &self.history.commands[index], &value, place)?;
             started.push((*host, index));

@@ -23,6 +23,7 @@ impl<'a> Walk<'a> {
             if number > 0 {
                 self.reach("rolling");
                 self.reach_rule(Rule::OnlyThere);
+                self.may_be_stopped_by_sibling(&place)?;
             }
             let mut place = place.without(all.iter().copied().filter(|host| !batch.contains(host)));
             place.batches.push((all.clone(), number));
@@ -74,6 +75,7 @@ impl<'a> Walk<'a> {
         let may_be_cut_off = !step.always().is_empty()
             && self.processes().any(|it| it.ended < self.process.began && it.interrupted.is_some());
         if may_be_cut_off && is_open && self.guess() {
+            self.recall_outputs(step, &inside);
             return self.always(step, &inside, Err(Halt::Refused));
         }
         let counts_hosts = step.keys.rolling.is_some() || step.keys.tolerate.is_some();

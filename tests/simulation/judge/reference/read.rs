@@ -1,9 +1,10 @@
 //! The steps and keys that only read: guards, `gather`, `pick` and `when`, and the outputs that they leave.
 
 use super::evidence::Fact;
-use super::memory::{GuardKey, UndoState};
+use super::memory::{GuardKey, Turn, UndoState};
 use super::place::{Place, Redo};
 use super::walk::{Flow, Halt, Walk};
+use crate::stage::history::output_of;
 use crate::stage::world::Effect;
 use crate::story::book::{Body, Check, Condition, Host, Id, Reading, Selector, Step};
 use crate::story::yaml::NOTHING;
@@ -32,6 +33,25 @@ impl Walk<'_> {
 
     pub fn output(&self, of: Id, host: Option<Host>) -> Option<Output> {
         self.outputs.get(&(of, self.source(of, host))).cloned()
+    }
+
+    /// Takes the outputs of a group's steps from the earlier processes, without a walk.
+    pub fn recall_outputs(&mut self, group: &Step, place: &Place<'_>) {
+        let is_here = |turn: &Turn| group.members().iter().any(|step| step.contains(turn.step)) && place.covers(turn);
+        for (turn, unit) in self.memory.units.iter().filter(|(turn, _)| is_here(turn)) {
+            let output = match self.history.commands[unit.command].fate.is_done() {
+                true if unit.is_marked => Output::Lost,
+                true => Output::Text(output_of(unit.command)),
+                false => Output::Failed,
+            };
+            self.outputs.insert((turn.step, turn.host), output);
+        }
+        for (turn, variant) in self.memory.readings.iter().filter(|(turn, _)| is_here(turn)) {
+            self.outputs.insert((turn.step, turn.host), Output::Read(*variant));
+        }
+        for (turn, answer) in self.memory.answers.iter().filter(|(turn, _)| is_here(turn)) {
+            self.outputs.insert((turn.step, None), Output::Text(answer.clone()));
+        }
     }
 
     pub fn reading_of(&self, gather: Id) -> Reading {
@@ -98,8 +118,10 @@ impl Walk<'_> {
     /// Whether a guard holds on a host. In a finished step, one that has held stands.
     fn guard_holds(&mut self, step: &Step, key: GuardKey, host: Host, place: &Place<'_>, now: bool) -> bool {
         let has_held = self.memory.held.contains(&(place.turn(step.id, Some(host)), key));
-        // an undo may have taken away what a step has found in place
-        let is_judged_anew = key == GuardKey::DoneBefore && place.redo > Redo::Nothing && self.may_have_undone();
+        // an undo may have taken away what a step or a guard has found in place
+        let is_judged_anew = matches!(key, GuardKey::DoneBefore | GuardKey::Require)
+            && place.redo > Redo::Nothing
+            && self.may_have_undone();
         if has_held && (self.is_finished(step, place) && !is_judged_anew || !now && !self.guess()) {
             return true;
         }

@@ -6,7 +6,7 @@ use refloat_event::{QuestionKind, Verdict};
 
 use super::evidence::Fact;
 use super::guess::Guesses;
-use super::memory::{Memory, Turn, UndoState};
+use super::memory::{Memory, Turn, UndoState, Unit};
 use super::place::{Frame, Place, Redo};
 use super::read::Output;
 use crate::judge::{Rule, Violation};
@@ -164,7 +164,8 @@ impl<'a> Walk<'a> {
         }
         let ended = match self.steps(&self.story.book.steps, &Place { redo, ..Place::default() }) {
             Ok(()) | Err(Halt::End(Ending::Done)) if self.has_failed => Err(Halt::Failed(Vec::new())),
-            Err(Halt::End(Ending::Done)) => Ok(()),
+            Ok(()) | Err(Halt::End(Ending::Done)) => self.may_stop_for_undone_work(),
+            Err(Halt::End(ending)) => self.may_stop_for_undone_work().and(Err(Halt::End(ending))),
             ended => ended,
         };
         match ended {
@@ -229,16 +230,32 @@ impl<'a> Walk<'a> {
 
     /// A run that succeeds has undone only the work of hosts that have failed.
     fn require_nothing_undone(&self) -> Result<(), Violation> {
+        self.passed_though_undone().map_or(Ok(()), |unit| {
+            Err(Rule::SuccessIsWhole
+                .broken("it ends well, though a change is undone", &self.history.commands[unit.command].line))
+        })
+    }
+
+    fn passed_though_undone(&self) -> Option<&Unit> {
         let has_failed = |host| {
             self.memory.left.iter().any(|turn| turn.host == host) || host.is_some_and(|it| self.departed.contains(&it))
         };
         let undone = self.memory.units.iter().find(|(turn, unit)| {
             unit.undo == UndoState::Undone && !has_failed(turn.host) && self.passed.contains(*turn)
         });
-        undone.map_or(Ok(()), |(_, unit)| {
-            Err(Rule::SuccessIsWhole
-                .broken("it ends well, though a change is undone", &self.history.commands[unit.command].line))
-        })
+        undone.map(|(_, unit)| unit)
+    }
+
+    /// A plain resume has not met the failure again that has caused an undo. It may first finish that undo.
+    pub fn may_stop_for_undone_work(&mut self) -> Flow {
+        if self.passed_though_undone().is_none() {
+            return Ok(());
+        }
+        match self.guess_among(3) {
+            0 => Ok(()),
+            1 => Err(Halt::Refused),
+            _ => Err(Halt::Failed(Vec::new())),
+        }
     }
 
     /// False in the first walk.
