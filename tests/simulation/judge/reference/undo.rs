@@ -40,10 +40,26 @@ impl Walk<'_> {
                 let own = self.memory.units.iter_mut().filter(|(turn, _)| turn.host == Some(host));
                 own.for_each(|(_, unit)| unit.undo = UndoState::Stands);
             }
+            self.may_keep_older_steps(host);
         }
         let due: BTreeSet<Turn> =
             self.memory.units.iter().filter(|(_, it)| is_due(it)).map(|(turn, _)| turn.clone()).collect();
         self.undo(|turn| due.contains(turn))
+    }
+
+    /// An undo goes newest first, so the steps before the one in hand are whole, and need not be undone.
+    fn may_keep_older_steps(&mut self, host: Host) {
+        let is_open = |turn: &Turn, unit: &Unit| {
+            turn.host == Some(host) && matches!(unit.undo, UndoState::Due | UndoState::Failed)
+        };
+        let open = || self.memory.units.iter().filter(|(turn, unit)| is_open(turn, unit));
+        let Some(in_hand) = open().max_by_key(|(_, unit)| unit.command).map(|(turn, _)| turn.step) else { return };
+        let is_older =
+            |turn: &Turn, unit: &Unit| turn.host == Some(host) && unit.undo == UndoState::Due && turn.step != in_hand;
+        if open().any(|(turn, unit)| is_older(turn, unit)) && self.guess() {
+            let older = self.memory.units.iter_mut().filter(|(turn, unit)| is_older(turn, unit));
+            older.for_each(|(_, unit)| unit.undo = UndoState::Stands);
+        }
     }
 
     /// Applies `on_failure: undo`, and returns how the step has ended with it.
