@@ -5,7 +5,7 @@ import signal
 import subprocess
 import time
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -61,27 +61,33 @@ def labs_of(turn: Turn) -> int:
     return turn.piece.labs or MOST_LABS
 
 
+def next_that_fits(waiting: Sequence[Turn], free_labs: int) -> Turn | None:
+    """A required piece may pass a larger one. An optional one may not, or the stalest could wait until the night is over."""
+    candidates = [turn for place, turn in enumerate(waiting) if place == 0 or not turn.is_optional]
+    return next((turn for turn in candidates if labs_of(turn) <= free_labs), None)
+
+
 def other_runnable_threads() -> int:
     return int(Path("/proc/loadavg").read_text().split()[3].split("/")[0]) - 1
 
 
 def run(turns: list[Turn], deadline: float, start: Callable[[Turn], subprocess.Popen[bytes]], ended: Callable[[Job], None]) -> None:
-    """Starts the turns in order. After Ctrl-C, it interrupts those that run, and does not report them."""
+    """Starts each turn when there is room. After Ctrl-C, it interrupts those that run, and does not report them."""
     waiting = deque(turns)
     jobs: list[Job] = []
     load: deque[int] = deque(maxlen=WINDOW)
     looks_since_start = 0
 
-    def has_room(turn: Turn) -> bool:
-        is_calm = looks_since_start >= SETTLING and mean(load) < MOST_RUNNABLE
-        return is_calm and sum(labs_of(job.turn) for job in jobs) + labs_of(turn) <= MOST_LABS
+    def free_labs() -> int:
+        is_calm = not jobs or (looks_since_start >= SETTLING and mean(load) < MOST_RUNNABLE)
+        return MOST_LABS - sum(labs_of(job.turn) for job in jobs) if is_calm else 0
 
     try:
         while waiting or jobs:
             while waiting and not waiting[0].may_start(deadline - time.monotonic()):
                 waiting.popleft()
-            if waiting and (not jobs or has_room(waiting[0])):
-                turn = waiting.popleft()
+            if turn := next_that_fits(waiting, free_labs()):
+                waiting.remove(turn)
                 jobs.append(Job(turn, start(turn), time.monotonic()))
                 looks_since_start = 0
             time.sleep(TICK)

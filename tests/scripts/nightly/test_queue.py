@@ -37,6 +37,15 @@ class Plan(unittest.TestCase):
         pieces = [Piece(name, "") for name in ["kills", "kills-resume", "killsx"]]
         self.assertEqual(schedule.named(pieces, "kills"), pieces[:2])
 
+    def test_only_a_required_piece_passes_one_that_has_no_room(self):
+        big = schedule.Turn(Piece("big", "", labs=3), 9, False)
+        small = schedule.Turn(Piece("small", ""), 1, False)
+        optional = schedule.Turn(Piece("optional", ""), 1, True)
+        self.assertEqual(lanes.next_that_fits([big, small, optional], 3), big)
+        self.assertEqual(lanes.next_that_fits([big, small, optional], 2), small)
+        self.assertIsNone(lanes.next_that_fits([big, optional], 2))
+        self.assertEqual(lanes.next_that_fits([optional], 2), optional)
+
 
 @patch.multiple(lanes, TICK=0.001, other_runnable_threads=lambda: 0)
 class Lanes(unittest.TestCase):
