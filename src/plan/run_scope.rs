@@ -246,8 +246,10 @@ impl RunScope {
         change_with_round(results)
     }
 
+    /// The loop and the index of the current round, or of the finished item to which this scope has returned.
     fn round(&self) -> Option<(String, u32)> {
-        self.items.as_ref().and_then(|items| Some((items.round_of.clone()?, items.index)))
+        let current = self.items.as_ref().and_then(|items| Some((items.round_of.clone()?, items.index)));
+        current.or_else(|| self.past_item.clone())
     }
 
     /// A step's results as seen by a host. Inside a batch or round these are its own, unless the host had its turn in another.
@@ -260,7 +262,7 @@ impl RunScope {
             Some(batch) => all.batches.get(&batch.pass)?,
             None => all,
         };
-        let round = self.round().or_else(|| self.past_item.clone()).and_then(|round| latest.rounds.get(&round));
+        let round = self.round().and_then(|round| latest.rounds.get(&round));
         Some(round.filter(|round| round.hosts.is_empty() || ran_on(round) || !ran_on(latest)).unwrap_or(latest))
     }
 

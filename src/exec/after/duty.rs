@@ -201,7 +201,7 @@ impl Run {
     /// Asks for confirmation and for sensitive values before the duties start.
     async fn prepare(&self, at: &WalkPosition, due: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
         self.may_serve(at, due, attended).await?;
-        let steps: Vec<&Step> = due.iter().map(|(_, step)| *step).collect();
+        let steps: Vec<(&Step, &[u32])> = due.iter().map(|(_, step)| (*step, &[][..])).collect();
         self.ask_for_secrets(at, &steps).await.map_err(|(_, halt)| halt)
     }
 

@@ -3,7 +3,7 @@
 
 use crate::position::{WalkPosition, is_within};
 use refloat_base::hooks::is_hook;
-use refloat_event::{RunState, Unit, UnitPhase};
+use refloat_event::{Outcome, RunState, Unit, UnitPhase};
 use refloat_runbook::Step;
 
 use super::memory::ResumeMemory;
@@ -43,7 +43,10 @@ impl ResumeMemory {
             step.body.key() == "manual"
                 && openings(step).flat_map(|opening| &opening.answers).any(|asked| asked.accepted().is_some())
         };
-        let has_begun = !work.is_empty() || group.and_inside().into_iter().any(was_done_by_hand);
+        let has_arrived = |(_, unit): &Work<'_>| {
+            !matches!(unit.end.as_ref().map(|end| &end.outcome), Some(Outcome::Unreachable { .. }))
+        };
+        let has_begun = work.iter().any(has_arrived) || group.and_inside().into_iter().any(was_done_by_hand);
         if !has_begun || is_undone(state, work.iter()) {
             return None;
         }

@@ -233,9 +233,12 @@ impl ResumeMemory {
     pub(super) fn has_host_to_catch_up(&self, at: &WalkPosition, step: &Step) -> bool {
         let is_back =
             |host: &String| self.again.retry_failed || self.state.left().iter().all(|left| left.host != *host);
-        let openings =
-            self.state.step(&step.path, UnitPhase::Apply).and_then(|known| known.openings_in(&at.pass).last());
-        openings.is_some_and(|opening| opening.without.iter().any(is_back)) || self.retries_inside(at, step)
+        // a step is opened once for all of its own items and batches
+        let last = self
+            .state
+            .step(&step.path, UnitPhase::Apply)
+            .and_then(|known| (0..=at.pass.len()).rev().find_map(|depth| known.openings_in(&at.pass[..depth]).last()));
+        last.is_some_and(|opening| opening.without.iter().any(is_back)) || self.retries_inside(at, step)
     }
 
     /// The same for a host that has failed in the step itself, also in a journal that has no `without`.

@@ -90,7 +90,7 @@ impl ResumeMemory {
         let is_skipped = |step: &Step| skips.reason(step).is_some();
         let is_due =
             |step: &Step| !is_skipped(step) && (!self.is_finished(at, step) || self.has_host_to_catch_up(at, step));
-        if !group.members().iter().any(is_due) || !again.goes_on() && has_to_retry(state) {
+        if !group.members().iter().any(is_due) {
             return Ok(Reentry::Now);
         }
         // an inner `always` is repeated by its own group, and the last step takes nothing for another
@@ -103,12 +103,19 @@ impl ResumeMemory {
             ended_well(unit) && !state.is_undone(&unit.start.unit) && may_take(step) && !is_skipped(step)
         };
         let before = || work[..release].iter().filter(stands);
+        let (last, _) = work[release];
+        // a plain resume expects to meet its failure again, and so repeats nothing
+        if !again.goes_on() && has_to_retry(state) {
+            if before().next().is_some() {
+                redo.released_by = Some(last.path.clone());
+            }
+            return Ok(Reentry::Now);
+        }
         let once: IndexSet<&str> = before()
             .filter(|(step, _)| effect(step) == RerunEffect::Once)
             .map(|(step, _)| step.path.as_str())
             .collect();
         let run = &state.header().run;
-        let (last, _) = work[release];
         let refuse = |why: String| RunStop::new(StopKind::Unready, ReasonCode::ActionBlocked, why);
         if let Some((cut_off, _)) = work.iter().find(|(step, unit)| is_always(step) && unit.end.is_none()) {
             return Ok(Reentry::AfterAlways(cut_off.path.clone()));

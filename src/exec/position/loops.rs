@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use refloat_base::sync::Mutex;
 use refloat_plan::CurrentItems;
-use refloat_runbook::Step;
+use refloat_runbook::{Runbook, Step};
 
 use super::{WalkPosition, is_within};
 
@@ -51,6 +51,20 @@ impl LoopItems {
         )
     }
 
+    /// Returns the place in which a step was opened in this pass, for these of its hosts.
+    pub(crate) fn place_in_pass(&self, at: &WalkPosition, step: &Step, pass: &[u32], hosts: &[&str]) -> WalkPosition {
+        let mut item = None;
+        let mut depth = 0;
+        for group in at.scope.plan().runbook.around(step) {
+            if group.flow.has_items() {
+                item = pass.get(depth).copied();
+            }
+            depth += loop_count(group);
+        }
+        let place = self.place_of(at, step, if step.flow.has_items() { None } else { item });
+        place.with(place.scope.back_in_pass(step, pass)).back_at(step, pass, hosts)
+    }
+
     /// Returns the item with this index in the innermost loop around a step.
     pub(crate) fn items_of(&self, step: &Step, item: Option<u32>) -> Option<CurrentItems> {
         Some(self.find(step, item)?.1)
@@ -63,6 +77,26 @@ impl LoopItems {
         let (path, lists) = around.max_by_key(|(path, _)| path.len())?;
         Some((path.clone(), lists.get(usize::try_from(item?).ok()?)?.clone()))
     }
+}
+
+/// How many indexes a step adds to the pass of the steps inside it: that of its item, and then that of its batch.
+pub(crate) fn loop_count(step: &Step) -> usize {
+    usize::from(step.flow.has_items()) + usize::from(step.flow.rolling.is_some())
+}
+
+/// Sorts as the walk reaches steps, through their items and batches. A group stands after its members, where it ends.
+pub(crate) fn walk_order(book: &Runbook, path: &str, mut pass: &[u32]) -> Vec<usize> {
+    let mut order = Vec::new();
+    for (position, step) in book.all_steps().into_iter().enumerate().filter(|(_, step)| is_within(path, &step.path)) {
+        let (own, rest) = pass.split_at(loop_count(step).min(pass.len()));
+        order.push(position);
+        order.extend(own.iter().map(|index| *index as usize));
+        if step.path == path && !step.members().is_empty() {
+            order.push(usize::MAX);
+        }
+        pass = rest;
+    }
+    order
 }
 
 /// Returns the IDs of a step and its members, whose outputs are kept for each item.

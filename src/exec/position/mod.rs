@@ -43,6 +43,8 @@ pub(crate) struct WalkPosition {
     pub(crate) late: bool,
     /// The `end` that cuts off the steps here.
     pub(crate) end: ReachedEnd,
+    /// The hosts on which an enclosing group has nothing to do, since its `done_when` holds, by the path of that group.
+    pub(crate) found_done: Vec<(String, Arc<[String]>)>,
     excluded: Arc<IndexSet<String>>,
     /// The enclosing groups, outermost first.
     groups: Vec<Arc<EnteredGroup>>,
@@ -61,6 +63,8 @@ pub(crate) struct RedoWork {
     pub(crate) failed: HashSet<UnitKey>,
     /// The number of earlier copies, while a recheck repeats a backup.
     pub(crate) copies: Option<usize>,
+    /// The path of an `always` step that may have reversed work, which only a retry does again.
+    pub(crate) released_by: Option<String>,
 }
 
 impl WalkPosition {
@@ -75,6 +79,7 @@ impl WalkPosition {
             branches: Vec::new(),
             late: false,
             end: ReachedEnd::default(),
+            found_done: Vec::new(),
             excluded: Arc::default(),
             groups: Vec::new(),
             outside_always: 0,
@@ -89,6 +94,7 @@ impl WalkPosition {
             batches: self.batches.clone(),
             branches: self.branches.clone(),
             end: self.end.clone(),
+            found_done: self.found_done.clone(),
             excluded: Arc::clone(&self.excluded),
             groups: self.groups.clone(),
             ..*self
@@ -209,6 +215,15 @@ impl WalkPosition {
 
     pub(crate) fn without(&self, hosts: impl IntoIterator<Item = String>) -> Self {
         Self { excluded: Arc::new(self.excluded.iter().cloned().chain(hosts).collect()), ..self.same() }
+    }
+
+    /// Leaves out the hosts on which the `done_when` of a group holds before its first step.
+    pub(crate) fn without_done(&self, group: &Step, done: &[String]) -> Self {
+        let mut place = self.without(done.iter().cloned());
+        if !done.is_empty() {
+            place.found_done.push((group.path.clone(), done.into()));
+        }
+        place
     }
 
     /// Returns to an earlier step, in its pass and for these of its hosts.

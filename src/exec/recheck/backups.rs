@@ -249,10 +249,8 @@ impl<'a> Recheck<'a> {
             (units, opening.map(|opening| opening.pass.clone()).unwrap_or_default())
         });
         units.retain(|unit, _| only.is_none_or(|only| only.contains(&unit.host())));
-        let item = if step.flow.has_items() { None } else { units.keys().find_map(|unit| unit.item) };
-        let place = run.progress.loops.place_of(self.at, step, item);
-        let place = place.with(place.scope.back_in_pass(step, &pass));
-        let place = place.back_at(step, &pass, &units.keys().map(Unit::host).collect::<Vec<_>>());
+        let hosts: Vec<&str> = units.keys().map(Unit::host).collect();
+        let place = run.progress.loops.place_in_pass(self.at, step, &pass, &hosts);
         let redo = RedoWork { steps: [step.path.clone()].into(), units, copies: Some(copies), ..RedoWork::default() };
         run.driver.walk_again(run, &place.doing_again(redo), step).await.map_err(|(_, halt)| halt)
     }

@@ -145,8 +145,9 @@ impl<'a> Recheck<'a> {
             if coming.contains(&position) {
                 let is_in_batch = around.iter().any(|group| group.encloses(&self.step.path));
                 let takes_part = |host: &String| {
-                    (!is_in_batch || self.at.includes(host))
-                        && !self.run.log.with_state(|state| state.left().iter().any(|left| left.host == *host))
+                    let has_left =
+                        || self.run.log.with_state(|state| state.left().iter().any(|left| left.host == *host));
+                    (!is_in_batch || self.at.includes(host)) && (self.hosts.contains(host) || !has_left())
                 };
                 let hosts: Vec<String> = hosts.into_iter().flatten().filter(takes_part).collect();
                 self.add_effects(at, position, &hosts, &mut effects);

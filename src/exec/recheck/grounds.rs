@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use indexmap::IndexSet;
 
+use crate::position::loops::{loop_count, walk_order};
 use crate::position::{WalkPosition, is_in_always};
 use crate::stop::Halt;
 use refloat_action::guard::{Guard, GuardTruth};
 use refloat_base::hooks::is_hook;
-use refloat_event::{LeftHost, RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
+use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
 use refloat_plan as plan;
 use refloat_runbook::{Gate, GateInput, Runbook, Step, StepBody, UseStep, expressions_of, is_live, names_in};
 use refloat_template::{AnyText, Expr};
@@ -27,6 +28,8 @@ pub(super) enum GroundKind<'a> {
     Guards,
     /// Its `verify` or `done_when` has held.
     Result,
+    /// The `done_when` of a group around the step has held on some hosts, which the group leaves out.
+    FoundDone,
     Consent(&'a Gate),
     /// The answer was among the values that an `ask` had read.
     Offer(&'a Gate),
@@ -38,6 +41,10 @@ pub(super) enum GroundKind<'a> {
 }
 
 impl<'a> GroundKind<'a> {
+    pub(super) fn is_result(self) -> bool {
+        matches!(self, Self::Result | Self::FoundDone)
+    }
+
     /// Those of an earlier step.
     fn all_of(step: &'a Step) -> Vec<Self> {
         let own = match &step.body {
@@ -84,6 +91,7 @@ impl<'a> Ground<'a> {
     pub(super) fn key(&self) -> String {
         match self.kind {
             GroundKind::Result => format!("{} result", self.step.path),
+            GroundKind::FoundDone => format!("{} done", self.step.path),
             _ => self.step.path.clone(),
         }
     }
@@ -93,6 +101,7 @@ impl<'a> Ground<'a> {
         match self.kind {
             GroundKind::Guards => step.passed_guards().iter().collect(),
             GroundKind::Result => step.verify.iter().chain(&step.done_when).filter(|guard| is_live(guard)).collect(),
+            GroundKind::FoundDone => step.done_when.iter().filter(|guard| is_live(guard)).collect(),
             _ => Vec::new(),
         }
     }
@@ -143,7 +152,7 @@ fn texts_of<'a>(step: &'a Step, kind: GroundKind<'a>) -> Vec<&'a dyn AnyText> {
                 action.texts(&mut |text| texts.push(text));
             }
         }
-        GroundKind::Result | GroundKind::Backup => {}
+        GroundKind::Result | GroundKind::FoundDone | GroundKind::Backup => {}
     }
     texts.extend(expressions.into_iter().map(|expression| expression as &dyn AnyText));
     texts
@@ -196,7 +205,27 @@ impl<'a> Recheck<'a> {
         // earlier batches of the step itself, and the hosts on which it had nothing to do
         let own = has_result(self.step).then_some((self.step, GroundKind::Result));
         let all = earlier.chain(own).filter_map(|(step, kind)| self.ground(step, kind));
-        all.chain(self.backups()).filter(|ground| self.counts(ground)).chain(self.coming()).collect()
+        let all = all.chain(self.found_done()).chain(self.backups());
+        all.filter(|ground| self.counts(ground)).chain(self.coming()).collect()
+    }
+
+    fn found_done(&self) -> impl Iterator<Item = Ground<'a>> {
+        self.at.found_done.iter().map(|(path, hosts)| {
+            let step = self.all[self.position(path)];
+            let loops = self.run.plan.runbook.around(step).into_iter().chain([step]).map(loop_count).sum();
+            let mut ground = Ground {
+                step,
+                at: self.at.with(self.at.scope.around(path)),
+                hosts: hosts.to_vec(),
+                pass: self.at.pass.iter().copied().take(loops).collect(),
+                kind: GroundKind::FoundDone,
+                sources: Vec::new(),
+                aged: Vec::new(),
+                age: Duration::ZERO,
+            };
+            ground.age = self.run.progress.gaps.age(path, &ground.key());
+            ground
+        })
     }
 
     /// The backups before the step, also those of finished batches and items. The guards of
@@ -213,8 +242,7 @@ impl<'a> Recheck<'a> {
             if is_beside || is_apart || self.run.skips.reason(step).is_some() {
                 continue;
             }
-            let loops = |group: &&Step| usize::from(group.flow.has_items()) + usize::from(group.flow.rolling.is_some());
-            let here = &self.at.pass[..shared.iter().map(loops).sum::<usize>().min(self.at.pass.len())];
+            let here = &self.at.pass[..shared.into_iter().map(loop_count).sum::<usize>().min(self.at.pass.len())];
             let passes: IndexSet<Vec<u32>> = self.run.log.with_state(|state| {
                 let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
                 openings.filter(|opening| opening.pass.starts_with(here)).map(|opening| opening.pass.clone()).collect()
@@ -269,11 +297,16 @@ impl<'a> Recheck<'a> {
                 _ => has_passed(opening),
             };
             let opening = opening(state, self.at, step).filter(has_run)?;
-            // a retry comes back to a host that has since failed at a later step
-            let is_back = |left: &LeftHost| {
-                self.hosts.contains(&left.host) && self.position(&left.step) > self.position(&self.step.path)
+            let has_left = |host: &String| {
+                let order = |path: &str, pass: &[u32]| walk_order(&run.plan.runbook, path, pass);
+                state.left().iter().filter(|left| left.host == *host).any(|left| {
+                    let left_at = order(&left.step, &left.pass);
+                    // a retry comes back to a host that has since failed further on
+                    let is_back = self.hosts.contains(host) && left_at > order(&self.step.path, &self.at.pass);
+                    let has_come_back = !step.encloses(&left.step) && left_at < order(&step.path, &opening.pass);
+                    !is_back && !has_come_back
+                })
             };
-            let has_left = |host: &String| state.left().iter().any(|left| left.host == *host && !is_back(left));
             let seen: HashSet<Option<&String>> = opening.seen.keys().map(|(_, host)| host.as_ref()).collect();
             let has_no_result = |host: &String| {
                 !seen.contains(&Some(host)) && !seen.contains(&None) || is_current && self.hosts.contains(host)

@@ -66,7 +66,7 @@ impl<'a> Recheck<'a> {
         let is_over = match step.body {
             StepBody::Judge(..) => false,
             StepBody::Wait(_) if !self.is_strict() => true,
-            _ if matches!(ground.kind, GroundKind::Result) => {
+            _ if ground.kind.is_result() => {
                 hosts.iter().all(|host| services().any(|change| host.is_none_or(|host| change.is_on(host))))
             }
             _ => services().next().is_some(),
@@ -78,7 +78,7 @@ impl<'a> Recheck<'a> {
         };
         match hosts.iter().map(|host| self.blame(ground, judged, *host, changes)).max()? {
             // `--skip` overrules a guard, but would also take the outputs from a change
-            Blame::Others if matches!(ground.kind, GroundKind::Result) => doubt(),
+            Blame::Others if ground.kind.is_result() => doubt(),
             Blame::Others => broken(),
             Blame::Unclear if is_still => broken(),
             Blame::Own if is_still && is_live(judged.guard) => broken(),
@@ -93,7 +93,7 @@ impl<'a> Recheck<'a> {
         let gaps = &self.run.progress.gaps;
         let mut grounds = self.grounds();
         grounds.retain(|ground| {
-            matches!(ground.kind, GroundKind::Guards | GroundKind::Result | GroundKind::Coming)
+            (ground.kind.is_result() || matches!(ground.kind, GroundKind::Guards | GroundKind::Coming))
                 && !self.has_aged(ground)
         });
         for ground in &mut grounds {
@@ -159,7 +159,7 @@ impl<'a> Recheck<'a> {
         let mut asked = Vec::new();
         for guard in ground.guards().into_iter().filter(|guard| is_due(guard)) {
             let at = if is_live(guard) { &ground.at } else { &renewed };
-            if step.flow.for_each.is_none() {
+            if step.flow.for_each.is_none() || matches!(ground.kind, GroundKind::FoundDone) {
                 asked.push((guard, at.same(), ground.hosts.clone()));
                 continue;
             }
@@ -226,7 +226,9 @@ impl<'a> Recheck<'a> {
         let since = judged.map(|path| self.position(&path)).max().unwrap_or_default();
         let mut changes = self.changes(since, &ground.pass);
         // a result follows the changes of its own step
-        changes.retain(|change| !is_within(&change.step.path, &ground.step.path));
+        if !matches!(ground.kind, GroundKind::FoundDone) {
+            changes.retain(|change| !is_within(&change.step.path, &ground.step.path));
+        }
         changes
     }
 
@@ -276,7 +278,7 @@ impl<'a> Recheck<'a> {
             format!("\n  This run has done since: {}", describe(changes))
         };
         let news = match ground.kind {
-            GroundKind::Result => format!("the result of \"{}\" is gone", step.heading()),
+            GroundKind::Result | GroundKind::FoundDone => format!("the result of \"{}\" is gone", step.heading()),
             _ => no_longer_holds(step),
         };
         format!("Something has changed: {news}.\n  Before: {}\n  Now: {why}{own}", then.unwrap_or_default())

@@ -133,7 +133,7 @@ impl<'a> Recheck<'a> {
     async fn judge(&self, ground: &Ground<'a>, all: &[Ground<'a>]) -> Result<Vec<Finding<'a>>, Halt> {
         Ok(match ground.kind {
             GroundKind::Guards | GroundKind::Result if self.awaits_copy(ground, all) => Vec::new(),
-            GroundKind::Guards | GroundKind::Result => self.judge_guards(ground).await?,
+            GroundKind::Guards | GroundKind::Result | GroundKind::FoundDone => self.judge_guards(ground).await?,
             GroundKind::Backup => Vec::from_iter(self.judge_backup(ground)),
             GroundKind::End => Vec::from_iter(self.judge_end(ground, &self.news(ground))),
             GroundKind::Offer(gate) => Vec::from_iter(self.judge_offer(ground, gate, &self.news(ground))),

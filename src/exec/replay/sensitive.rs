@@ -1,14 +1,17 @@
 //! Finds the sensitive values that a resumed run must ask for again, since the journal does not store them.
 
+use indexmap::{IndexMap, IndexSet};
+
 use crate::decide::begun::goes_on_from_journal;
 use crate::outputs::readers;
+use crate::position::loops::loop_count;
 use crate::position::{RedoWork, WalkPosition, is_in_always, is_within};
 use crate::run::Run;
 use crate::stop::{HaltedStep, RunStop, StopKind, on_failure};
 use refloat_action::fleet::Placement;
 use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{UnitPhase, UnitState};
+use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_runbook::{Gate, GateInput, OnFailure, Step, StepBody};
 
 impl Run {
@@ -34,22 +37,46 @@ impl Run {
         })
     }
 
-    /// Asks again for the sensitive values that the `steps` or their members read.
-    pub(crate) async fn ask_for_secrets(&self, at: &WalkPosition, steps: &[&Step]) -> Result<(), HaltedStep> {
-        let is_reader = |step: &Step| steps.iter().any(|reader| is_within(&step.path, &reader.path));
-        for source in self.plan.runbook.all_steps() {
-            if is_reader(source) || !self.is_read(at, source, &is_reader) {
+    /// Asks again for the sensitive values that these steps or their members read, each in its pass.
+    pub(crate) async fn ask_for_secrets(
+        &self,
+        at: &WalkPosition,
+        readers: &[(&Step, &[u32])],
+    ) -> Result<(), HaltedStep> {
+        for source in self.plan.runbook.all_steps().into_iter().filter(|source| source.sensitive) {
+            if readers.iter().any(|(reader, _)| is_within(&source.path, &reader.path)) {
                 continue;
             }
-            if matches!(source.body, StepBody::Gather(_)) {
-                let read = self.gather_secrets_again(&at.later_at(source), source).await;
-                read.map_err(|stop| (source.path.clone(), stop.into()))?;
-            } else {
-                let again = RedoWork { steps: [source.path.clone()].into(), ..RedoWork::default() };
-                self.driver.walk_again(self, &at.later_at(source).doing_again(again), source).await?;
+            for (pass, hosts) in self.log.with_state(|state| hosts_by_pass(state, source)) {
+                let depth = |reader: &Step| {
+                    let shared =
+                        self.plan.runbook.around(source).into_iter().filter(|group| group.encloses(&reader.path));
+                    shared.map(loop_count).sum()
+                };
+                let is_reader = |step: &Step| {
+                    let mut around = readers.iter().filter(|(reader, _)| is_within(&step.path, &reader.path));
+                    around
+                        .any(|(reader, own)| own.iter().zip(&pass).take(depth(reader)).all(|(one, other)| one == other))
+                };
+                if self.is_read(at, source, &is_reader) {
+                    let hosts: Vec<&str> = hosts.iter().map(String::as_str).collect();
+                    self.ask_again(
+                        &self.progress.loops.place_in_pass(&at.later_at(source), source, &pass, &hosts),
+                        source,
+                    )
+                    .await?;
+                }
             }
         }
         Ok(())
+    }
+
+    async fn ask_again(&self, at: &WalkPosition, source: &Step) -> Result<(), HaltedStep> {
+        if matches!(source.body, StepBody::Gather(_)) {
+            return self.gather_secrets_again(at, source).await.map_err(|stop| (source.path.clone(), stop.into()));
+        }
+        let again = RedoWork { steps: [source.path.clone()].into(), ..RedoWork::default() };
+        self.driver.walk_again(self, &at.doing_again(again), source).await
     }
 
     /// Refuses to go on with another secret answer than this step or an earlier one has used.
@@ -116,6 +143,15 @@ impl Run {
         let mut readers = self.plan.runbook.all_steps().into_iter().filter(|step| readers.contains(&step.path));
         readers.any(|reader| wanted(reader) || self.is_read(at, reader, wanted))
     }
+}
+
+/// The hosts for which a step was opened, in each item and batch around it.
+fn hosts_by_pass(state: &RunState, step: &Step) -> IndexMap<Vec<u32>, IndexSet<String>> {
+    let mut all: IndexMap<Vec<u32>, IndexSet<String>> = IndexMap::new();
+    for opening in state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings) {
+        all.entry(opening.pass.clone()).or_default().extend(opening.hosts.iter().cloned());
+    }
+    all
 }
 
 /// Whether this process has the outputs of a sensitive step.

@@ -14,8 +14,9 @@ use refloat_event::UnitPhase;
 use refloat_runbook::Step;
 
 /// In their order. Those that wait for a person come before those that ask a host, since a wait makes each earlier reading old.
-const CHECKS: [Check; 11] = [
+const CHECKS: [Check; 12] = [
     Check::NothingRolledBack,
+    Check::NothingReleased,
     Check::SameSecrets,
     Check::Consent,
     Check::Approval,
@@ -32,6 +33,8 @@ const CHECKS: [Check; 11] = [
 enum Check {
     /// A plain resume does not repeat what `on_failure` has undone, and the change may need that.
     NothingRolledBack,
+    /// Nor does it take again what an `always` has released, such as a drain.
+    NothingReleased,
     /// A resume asks for a secret again, and half of the hosts must not get another.
     SameSecrets,
     /// A destructive run needs a yes, also if no gate of its runbook has asked for one.
@@ -42,7 +45,8 @@ enum Check {
     Evidence,
     /// A recovery must do what `quorum` has advised, with the backups that it asked for.
     Advice,
-    /// Runs take turns. It follows the checks above, so that a run which they refuse takes no host from another.
+    /// Runs take turns. It follows the checks above, so that a run which they refuse takes no host from another. Its question
+    /// about a takeover is a gap, after which the evidence is asked again.
     Lock,
     /// A person may have marked an attempt as failed that its host knows to be at work. It needs the lock.
     MarkedAttempts,
@@ -78,14 +82,21 @@ impl Run {
         let is_cleanup = self.plan.runbook.around(step).iter().any(|group| is_in_always(group, step));
         for check in CHECKS.into_iter().filter(|check| check.applies_to(effect)) {
             match check {
-                Check::NothingRolledBack if is_cleanup || !goes_on_from_journal(at, step) => {}
+                Check::NothingRolledBack | Check::NothingReleased if is_cleanup || !goes_on_from_journal(at, step) => {}
                 Check::NothingRolledBack => self.require_nothing_rolled_back(Some(step))?,
+                Check::NothingReleased => self.require_nothing_released(at)?,
                 Check::SameSecrets => self.require_same_secrets(at, step)?,
                 Check::Consent => Box::pin(self.require_consent(at, step)).await?,
                 Check::Approval => Box::pin(self.gates().approve_first_change(at, step)).await?,
                 Check::Evidence => Box::pin(self.recheck(at, step, &hosts, &keys)).await?,
                 Check::Advice => Box::pin(self.guards().keep_advice(at, step, &hosts)).await?,
-                Check::Lock => self.locks().acquire(at, &step.path).await?,
+                Check::Lock => {
+                    let gaps = self.progress.gaps.count();
+                    self.locks().acquire(at, &step.path).await?;
+                    if self.progress.gaps.count() > gaps {
+                        Box::pin(self.recheck(at, step, &hosts, &keys)).await?;
+                    }
+                }
                 Check::MarkedAttempts => self.units().check_marked_attempts(at, step, starting).await?,
                 Check::Still => self.guards().recheck_still(at, step).await?,
                 Check::Stopped => Box::pin(self.guards().require_stopped(at, step, &executors)).await?,
@@ -93,6 +104,13 @@ impl Run {
             }
         }
         Ok(())
+    }
+
+    fn require_nothing_released(&self, at: &WalkPosition) -> Result<(), RunStop> {
+        let Some(always) = &at.redo.released_by else { return Ok(()) };
+        let why = format!("`{always}` has run, and may have reversed the earlier steps of its group");
+        let retry = format!("to run them again: refloat resume {} --retry-failed", self.log.run());
+        Err(RunStop::new(StopKind::Unready, ReasonCode::ActionBlocked, why).next(retry))
     }
 
     /// Keeps a plain resume from going on to a step, or to its end, without the changes that were undone.

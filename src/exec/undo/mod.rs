@@ -94,7 +94,9 @@ impl Undoer<'_> {
         }
         let state = self.log.state();
         let meant = |unit: &&UnitState| !left.contains_key(unit.start.unit.host());
-        if state.open_units().filter(meant).any(|unit| unit.start.unit.phase == UnitPhase::Apply) {
+        let is_inside =
+            |of: &Unit| of.phase == UnitPhase::Apply && steps.iter().any(|step| is_within(&of.step, &step.path));
+        if state.open_units().filter(meant).any(|unit| is_inside(&unit.start.unit)) {
             // a unit may still be running
             return Ok(stop);
         }
@@ -348,25 +350,39 @@ impl Undoer<'_> {
                 }
                 (UndoEntry::Auto, _) => continue,
             };
-            let hosts = abouts(placements.iter().map(|(placement, _)| placement));
-            let open = placements.iter().filter(|(one, keys)| !self.is_undone(at, back, one, number, keys));
-            let open: Vec<Placement> = open.map(|(placement, _)| placement.clone()).collect();
-            let done = match &entry.body {
-                StepBody::Action(_) if open.is_empty() => Ok(()),
-                StepBody::Action(action) => self.units.apply(at, &**action, entry, &open).await,
-                StepBody::Wait(wait) => self.guards.wait(at, wait, entry, &hosts).await,
-                _ => Ok(()),
-            };
-            match done {
-                Ok(()) => {}
-                Err(Halt::Journal(error)) => return Err(error),
-                Err(Halt::Stop(stop)) => {
-                    let on = if stop.hosts.is_empty() { hosts.clone() } else { stop.hosts.clone() };
-                    left.extend(on.into_iter().map(|host| (host, format!("{}: {}", step.path, stop.reason))));
+            // a failure on one host may have kept the others from starting
+            while let Some(stop) = self.undo_entry(at, back, entry, &placements).await? {
+                let has_failed = |placement: &Placement| stop.hosts.contains(&placement.subject);
+                let names_none = !placements.iter().any(|(placement, _)| has_failed(placement));
+                for (placement, _) in placements.extract_if(.., |(placement, _)| names_none || has_failed(placement)) {
+                    left.insert(placement.subject, format!("{}: {}", step.path, stop.reason));
                 }
             }
         }
         Ok(())
+    }
+
+    /// Runs one step of an `undo` where it is still due. Returns why it has failed, if it has.
+    async fn undo_entry(
+        &self,
+        at: &WalkPosition,
+        back: &UndoBatch<'_>,
+        entry: &Step,
+        placements: &[(Placement, Vec<UnitKey>)],
+    ) -> Result<Option<RunStop>, JournalError> {
+        let hosts = abouts(placements.iter().map(|(placement, _)| placement));
+        let open = placements.iter().filter(|(one, keys)| !self.is_undone(at, back, one, at.entry, keys));
+        let open: Vec<Placement> = open.map(|(placement, _)| placement.clone()).collect();
+        let done = match &entry.body {
+            StepBody::Action(action) if !open.is_empty() => self.units.apply(at, &**action, entry, &open).await,
+            StepBody::Wait(wait) if !hosts.is_empty() => self.guards.wait(at, wait, entry, &hosts).await,
+            _ => Ok(()),
+        };
+        match done {
+            Ok(()) => Ok(None),
+            Err(Halt::Journal(error)) => Err(error),
+            Err(Halt::Stop(stop)) => Ok(Some(stop)),
+        }
     }
 
     /// Why an earlier process failed to undo the step. Only `--retry-failed` tries again: a person may have undone it

@@ -270,7 +270,8 @@ impl UndoRequest<'_> {
         if !past.is_empty() {
             return Err(self.undoer.refuse_request(at, state, &backs, &past).into());
         }
-        let readers: Vec<&Step> = backs.iter().map(|back| back.step).filter(|step| step.can_be_undone()).collect();
+        let readers = backs.iter().filter(|back| back.step.can_be_undone());
+        let readers: Vec<(&Step, &[u32])> = readers.map(|back| (back.step, &back.pass[..])).collect();
         self.run.ask_for_secrets(at, &readers).await.map_err(|(_, halt)| halt)?;
         if let Some(stop) = self.run.find_other_secret(at, &self.run.plan.runbook.all_steps()) {
             return Err(stop.next(format!("to give the first answer again: refloat undo {}", self.log.run())).into());
@@ -300,10 +301,10 @@ impl UndoRequest<'_> {
         doubts.extend(unread.map(|line| ("quorum".to_owned(), line)));
         let gaps = self.run.progress.gaps.count();
         self.gates.confirm(at, &self.with_doubts(question, &doubts), newest.step).await?;
+        self.locks.acquire(at, &newest.step.path).await?;
         if self.run.progress.gaps.count() > gaps {
             Box::pin(checks.keep_quorum(at)).await?;
         }
-        self.locks.acquire(at, &newest.step.path).await?;
         self.undoer.settle(at, state, &mut left).await?;
         self.run.pause(at, &[]).await.map_err(|(_, mut halt)| {
             // a resume would not go on with the undo

@@ -39,8 +39,8 @@ impl Run {
             Err((_, Halt::Stop(stop))) => Some(stop.kind),
             _ => None,
         };
-        // a run that is refused before its first change has taken nothing, and must change nothing
-        if kind(&result) == Some(StopKind::Unready) && !self.has_changed_hosts() {
+        // a run that is refused before its first change has taken nothing, and must change nothing, also in another branch
+        if matches!(kind(&result), Some(StopKind::Unready | StopKind::Sibling)) && !self.has_changed_hosts() {
             return result;
         }
         let mut stays_open = matches!(kind(&result), Some(StopKind::Cancelled | StopKind::Stalled));

@@ -42,7 +42,7 @@ impl Run {
         let Before::Todo { done, open } = self.before_first(&at, step, batch).await.map_err(here)? else {
             return Ok(StepSuccess::Ok);
         };
-        let at = at.without(done.iter().cloned());
+        let at = at.without_done(step, &done);
         // hosts that leave the group still run its `always` steps
         let last = at.for_always();
         let mut inside = at.inside(EnteredGroup::new(step, batch, &open, std::mem::take(tally)));
@@ -116,7 +116,7 @@ impl Run {
             return Ok(StepSuccess::Ok);
         };
         at.scope.begin(&step.path, uses.hosts.map(|_| open.clone())).map_err(|why| failed(why.to_string()))?;
-        let at = at.inside(EnteredGroup::default()).without(done.iter().cloned());
+        let at = at.inside(EnteredGroup::default()).without_done(step, &done);
         let inside = at.with(at.scope.inside(&step.path)).with_own_end();
         let inside = self.retrying(&inside, on_failure(step), uses.steps());
         let walked = self.steps(&inside, uses.steps()).await;

@@ -135,3 +135,26 @@ fn an_undo_that_reads_values_is_finished_first_as_well() {
     env.refloat(&["resume", "--retry-failed"]).is(0, "every step is done");
     assert!(env.out("x"));
 }
+
+#[test]
+fn an_undo_that_cannot_be_rendered_for_one_host_still_runs_on_the_other() {
+    let env = LocalRun::with(
+        "
+  - id: group
+    hosts: all
+    on_failure: undo
+    steps:
+      - { id: free, gather: { slots: { command: 'cat OUT/slots-{{host.name}}', parse: json } } }
+      - id: take
+        run: touch OUT/taken-{{host.name}}
+        undo: [ { run: 'rm OUT/taken-{{host.name}} && echo {{ 6 % outputs.free.slots }}' } ]
+      - { id: check, require: { path: OUT/never } }
+",
+    );
+    env.write("inventory.yaml", "hosts: { a: { connect: { via: local } }, b: { connect: { via: local } } }");
+    env.write("out/slots-a", "0");
+    env.write("out/slots-b", "4");
+    let said = env.refloat(&["run", "book.yaml", "-i", "inventory.yaml"]).all();
+    assert!(said.contains("not everything could be undone: a:"), "{said}");
+    assert!(env.out("taken-a") && !env.out("taken-b"), "{said}");
+}

@@ -78,6 +78,15 @@ fn plain_resume_does_not_go_on_without_undone_work() {
 }
 
 #[test]
+fn plain_resume_needs_the_undone_work_of_a_host_that_has_left_another_group() {
+    let tolerated = "{ id: other, hosts: a, tolerate: 1, steps: [ { id: fails, require: { path: HERE/never } } ] }";
+    let env = env(&format!("{tolerated}, {{ id: all, on_failure: undo, steps: [ {WRITE}, {HALTS} ] }}"));
+    env.ends(1, RUN);
+    env.write("go", "");
+    env.ends(1, "resume").is(1, "`all/write` was undone");
+}
+
+#[test]
 fn resume_sees_ended_outage() {
     let env = env(&format!("{SYMPTOM}, {{ id: all, on_failure: undo, steps: [ {WRITE}, {HALTS} ] }}"));
     env.ends(1, RUN);

@@ -155,6 +155,16 @@ fn has_consent(story: &Story, history: &History, command: &Command) -> Checked {
     let is_guarded = story.book.all_steps().iter().any(|it| it.contains(step.id) && it.keys.still.is_some());
     let is_cleanup = story.book.is_in_always(step.id);
     let mut questions = questions_of(history, history.run_of(command)).filter(|it| it.kind == QuestionKind::Gate);
+    let is_first = commands_of(history, history.run_of(command)).all(|it| it.began >= command.began);
+    let is_declined = history.questions.iter().any(|it| {
+        (it.process, it.kind) == (command.process, QuestionKind::Gate)
+            && it.step.and_then(|id| story.book.step(id)).is_some_and(|step| step.change().is_some())
+            && it.answer.is_none()
+            && it.answered < command.began
+    });
+    require(!is_first || !is_declined, || {
+        Rule::AsWritten.broken("a run begins to change hosts after a no", &command.line)
+    })?;
     require(
         !is_irreversible
             || is_guarded

@@ -6,6 +6,7 @@ use super::place::{Place, Redo};
 use super::read::Output;
 use super::walk::{Flow, Halt, Walk};
 use crate::judge::Rule;
+use crate::stage::commands::Verb;
 use crate::stage::history::{Command, Exit, Fate, Question, output_of};
 use crate::stage::person::TOKEN;
 use crate::story::book::{Argument, Body, Change, Host, Rerun, Step};
@@ -85,7 +86,13 @@ impl Walk<'_> {
         }
         let is_released = |host: &Host| {
             let unit = self.memory.units.get(&place.turn(step.id, Some(*host)));
+            let is_saved_again = |it: &Command| {
+                (it.line.verb, it.line.step, it.line.subject) == (Verb::SaveAgain, step.id, *host)
+                    && Some(it.began) > place.released
+                    && it.began < self.now
+            };
             unit.is_some_and(|unit| Some(self.history.commands[unit.command].began) < place.released)
+                && !self.history.commands.iter().any(is_saved_again)
         };
         if hosts.iter().any(is_released) {
             self.released.push(step.id);
@@ -124,7 +131,11 @@ impl Walk<'_> {
             Progress::Done if may_be_on_its_way && unit.undo == UndoState::Undone && self.guess() => true,
             Progress::Done if unit.undo == UndoState::Undone => place.redo > Redo::Nothing,
             Progress::Done if may_have_lost_an_attempt && is_repeated && self.guess() => true,
-            Progress::Done if step.body == Body::Restart && may_be_retried => is_repeated && self.guess(),
+            Progress::Done if step.body == Body::Restart && may_be_retried => {
+                // a restart does not show its item, so the command may be that of a later one
+                let is_likely = self.is_next_on_host(step, host);
+                is_repeated && self.guess_likely(is_likely)
+            }
             Progress::Done => Some(command.began) < place.released && can_repeat && may_repeat && !self.guess(),
             // a retry that only now hears of the failure may stop at it
             Progress::Failed if place.redo == Redo::UndoneAndFailed => self.was_recorded(command) || !self.guess(),
@@ -135,6 +146,11 @@ impl Walk<'_> {
             self.passed.insert(turn);
         }
         Ok(if is_due { Progress::Due } else { progress })
+    }
+
+    fn is_next_on_host(&self, step: &Step, host: Host) -> bool {
+        let mut lines = self.commands.iter().map(|index| &self.history.commands[*index].line);
+        lines.find(|line| line.subject == host).is_some_and(|line| line.step == step.id)
     }
 
     /// Whether an earlier process has heard how a command ended, and has lived to record that.
@@ -243,6 +259,10 @@ impl Walk<'_> {
     ) -> Flow<Vec<(Host, usize)>> {
         if place.outside_always.is_none() {
             self.may_stop_for_undone_work()?;
+            // a plain resume does not repeat what an `always` has released
+            if place.redo == Redo::Nothing && place.released.is_some() && self.guess() {
+                return Err(Halt::Refused);
+            }
         }
         // a host that is away, or a changed world, stops the step before it starts anywhere
         let is_next = |host: &Host| {
@@ -253,11 +273,13 @@ impl Walk<'_> {
         if self.may_refuse() && (is_repeated || !hosts.iter().all(is_next)) {
             let executor = |host: &Host| if change.runs_on_lb { Host::LB } else { *host };
             let away: Vec<Host> = hosts.iter().copied().filter(|host| self.was_troubled(executor(host))).collect();
-            match self.guess_among(if away.is_empty() { 2 } else { 4 }) {
+            // a backup that is made again before the step may end in doubt, on any host
+            let may_save_again = !self.backups.is_empty() && self.backups.iter().any(|it| self.was_troubled(it.host()));
+            match self.guess_among(if away.is_empty() { 2 + usize::from(may_save_again) } else { 4 }) {
                 0 => {}
                 1 => return Err(Halt::Refused),
-                2 => return Err(Halt::Failed(away)),
-                _ => return Err(Halt::Unknown),
+                2 => return Err(Halt::Unknown),
+                _ => return Err(Halt::Failed(away)),
             }
         }
         self.still(step, place)?;

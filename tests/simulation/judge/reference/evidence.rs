@@ -27,7 +27,7 @@ pub enum Fact {
 }
 
 impl Fact {
-    fn host(&self) -> Host {
+    pub fn host(&self) -> Host {
         let (Self::Healthy(_, host)
         | Self::Kept((_, host, _))
         | Self::Reads(_, host, _)
@@ -163,7 +163,8 @@ impl Walk<'_> {
         let history = self.history;
         let is_loss = self.story.book.is_destructive && matches!(&step.body, Body::Change(change) if !change.has_undo);
         let backups = if is_loss { &self.backups[..] } else { &[] };
-        let grounds = self.grounds.iter().chain(backups).filter(|fact| !self.departed.contains(&fact.host()));
+        let counts = |fact: &&Fact| !self.departed.contains(&fact.host()) || self.seen_since_leaving.contains(fact);
+        let grounds = self.grounds.iter().chain(backups).filter(counts);
         let grounds = grounds.map(|fact| (fact.clone(), None));
         let mut all: Vec<(Fact, Option<&str>)> =
             self.sources_of(step, command, place).into_iter().chain(grounds).collect();

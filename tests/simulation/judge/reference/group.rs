@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::slice::from_ref;
 
 use super::memory::{GuardKey, Turn, UndoState, Unit};
-use super::place::{Frame, Place, Tally};
+use super::place::{Frame, Place, Redo, Tally};
 use super::walk::{Flow, Halt, Walk};
 use crate::judge::Rule;
 use crate::stage::history::{Fate, Moment};
@@ -25,20 +25,20 @@ impl<'a> Walk<'a> {
                 self.reach_rule(Rule::OnlyThere);
                 self.may_be_stopped_by_sibling(&place)?;
             }
+            if self.has_batch_failed(&place) {
+                break;
+            }
             let mut place = place.without(all.iter().copied().filter(|host| !batch.contains(host)));
             place.batches.push((all.clone(), number));
             let grounds = self.grounds.len();
             let ended = self.batch(step, batch, &place, tally);
             self.grounds.truncate(grounds);
             ended?;
-            if self.has_batch_failed(&place) {
-                break;
-            }
         }
         Ok(())
     }
 
-    /// Hosts that are away count as failed before the first batch.
+    /// Hosts that are away count as failed before the first batch. So do those that have failed its last check, and are not retried.
     fn without_unreachable(
         &mut self,
         step: &Step,
@@ -47,7 +47,10 @@ impl<'a> Walk<'a> {
         tally: &mut Tally,
     ) -> Flow<Vec<Host>> {
         let mut away = hosts.clone();
-        away.retain(|host| self.was_troubled(*host) && self.guess());
+        away.retain(|host| {
+            let has_left = place.redo == Redo::Undone && self.memory.left.contains(&place.turn(step.id, Some(*host)));
+            (has_left || self.was_troubled(*host)) && self.guess()
+        });
         if !away.is_empty() && !self.tolerates(step, &away, place, tally)? {
             return Err(Halt::Failed(away));
         }
@@ -175,9 +178,20 @@ impl<'a> Walk<'a> {
         })
     }
 
+    fn is_before_first_change(&self) -> bool {
+        let mut own = self.history.commands.iter().filter(|it| self.history.run_of(it) == self.process.run);
+        own.all(|it| it.began > self.now)
+    }
+
     fn always(&mut self, group: &'a Step, place: &Place<'a>, mut ended: Flow) -> Flow {
         let has_taken_nothing = matches!(ended, Err(Halt::Refused)) && self.memory.units.is_empty();
-        if matches!(ended, Err(Halt::Cut | Halt::Broken(_))) || has_taken_nothing {
+        let may_have_taken_nothing = matches!(ended, Err(Halt::Sibling))
+            && !group.always().is_empty()
+            && self.units_in(group.members(), place).next().is_none();
+        if matches!(ended, Err(Halt::Cut | Halt::Broken(_)))
+            || has_taken_nothing
+            || may_have_taken_nothing && self.is_before_first_change() && !self.guess()
+        {
             return ended;
         }
         let began = self.units_in(group.members(), place).map(|unit| self.history.commands[unit.command].began);

@@ -1,5 +1,7 @@
 //! The steps and keys that only read: guards, `gather`, `pick` and `when`, and the outputs that they leave.
 
+use std::slice::from_ref;
+
 use super::evidence::Fact;
 use super::memory::{GuardKey, Turn, UndoState};
 use super::place::{Place, Redo};
@@ -143,7 +145,11 @@ impl Walk<'_> {
                     self.may_be_cut(place)?;
                     self.memory.held.insert(held);
                 }
-                self.grounds.push(effect.map_or(Fact::Healthy(step.id, host), Fact::Kept));
+                let fact = effect.map_or(Fact::Healthy(step.id, host), Fact::Kept);
+                if self.departed.contains(&host) {
+                    self.seen_since_leaving.push(fact.clone());
+                }
+                self.grounds.push(fact);
             } else {
                 self.memory.held.remove(&held);
                 failed.push(host);
@@ -211,8 +217,13 @@ impl Walk<'_> {
     pub fn is_last_round(&mut self, step: &Step, host: Host, place: &Place<'_>, until: &Effect) -> Flow<bool> {
         let turn = place.turn(step.id, Some(host));
         let now = self.world().effects.contains(until) && !self.may_be_silent(step, host);
+        let next = place.item.as_ref().and_then(|index| Some((index.parse::<u8>().ok()? + 1).to_string()));
+        let mut lines = self.commands.iter().map(|index| &self.history.commands[*index].line);
+        let seems_last = !lines.any(|line| step.contains(line.step) && Some(&line.item) == next.as_ref());
+        let was_repeated =
+            self.units_in(from_ref(step), place).any(|it| self.history.commands[it.command].process == self.index);
         match self.memory.rounds.get(&turn).copied() {
-            Some(before) if before == now || !self.guess() => Ok(before),
+            Some(before) if before == now || self.guess_likely(!was_repeated || before == seems_last) => Ok(before),
             _ => {
                 self.may_be_cut(place)?;
                 self.memory.rounds.insert(turn, now);

@@ -26,6 +26,9 @@ impl<'a> Walk<'a> {
             self.require_explained_until(self.now)?;
         }
         self.may_be_stopped_by_sibling(place)?;
+        if self.has_batch_failed(place) {
+            return Ok(());
+        }
         self.outputs.retain(|(id, _), _| !step.contains(*id));
         if self.process.typed.skip.iter().any(|path| Id::parse(path) == Some(step.id)) {
             self.may_be_cut(place)?;
@@ -120,11 +123,12 @@ impl<'a> Walk<'a> {
         let mut tally = Tally::of(step);
         let mut hosts = self.wanted(step, all)?;
         for round in 1.. {
+            if round > 1 && !hosts.is_empty() {
+                self.may_be_stopped_by_sibling(place)?;
+                hosts.retain(|host| self.takes_part(*host, place));
+            }
             if hosts.is_empty() || self.has_batch_failed(place) {
                 break;
-            }
-            if round > 1 {
-                self.may_be_stopped_by_sibling(place)?;
             }
             let mut place = place.without(all.iter().copied().filter(|host| !hosts.contains(host)));
             place.item = Some((round - 1).to_string());
@@ -169,6 +173,9 @@ impl<'a> Walk<'a> {
             if number > 0 {
                 self.reach("rolling");
                 self.may_be_stopped_by_sibling(place)?;
+            }
+            if self.has_batch_failed(place) {
+                break;
             }
             let mut batch: Vec<Host> = batch.to_vec();
             batch.retain(|host| number == 0 || self.takes_part(*host, place));
@@ -252,6 +259,7 @@ impl<'a> Walk<'a> {
         let from = counting.unwrap_or(self.frames.len().saturating_sub(1));
         self.frames[from..].iter_mut().for_each(|frame| frame.gone.extend(hosts));
         self.departed.extend(hosts);
+        self.seen_since_leaving.retain(|fact| !hosts.contains(&fact.host()));
         self.memory.left.extend(hosts.iter().map(|host| place.turn(step.id, Some(*host))));
         Ok(true)
     }

@@ -53,7 +53,15 @@ impl Walk<'_> {
             turn.host == Some(host) && matches!(unit.undo, UndoState::Due | UndoState::Failed)
         };
         let open = || self.memory.units.iter().filter(|(turn, unit)| is_open(turn, unit));
-        let Some(in_hand) = open().max_by_key(|(_, unit)| unit.command).map(|(turn, _)| turn.step) else { return };
+        let commands = &self.history.commands;
+        let Some(newest) = open().map(|(_, unit)| &commands[unit.command]).max_by_key(|it| it.began) else { return };
+        // of the changes that have run side by side, any may be the newest
+        let first = self.commands.iter().map(|index| &commands[*index].line).find(|line| line.subject == host);
+        let is_beside = |step: &Id| {
+            open()
+                .any(|(turn, unit)| turn.step == *step && commands[unit.command].ended > self.history.announced(newest))
+        };
+        let in_hand = first.map(|line| line.step).filter(is_beside).unwrap_or(newest.line.step);
         let is_older =
             |turn: &Turn, unit: &Unit| turn.host == Some(host) && unit.undo == UndoState::Due && turn.step != in_hand;
         if open().any(|(turn, unit)| is_older(turn, unit)) && self.guess() {

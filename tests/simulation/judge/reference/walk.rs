@@ -73,6 +73,8 @@ pub struct Walk<'a> {
     pub passed: BTreeSet<Turn>,
     /// The hosts whose failure was tolerated.
     pub departed: BTreeSet<Host>,
+    /// What guards have established on those hosts since, outside of the group that they have left.
+    pub seen_since_leaving: Vec<Fact>,
     /// Whether it has gone on after a failure, by `on_failure: continue`.
     pub has_failed: bool,
     /// An `end` whose group has failed all the same.
@@ -111,6 +113,7 @@ impl<'a> Walk<'a> {
             released: Vec::new(),
             passed: BTreeSet::new(),
             departed: BTreeSet::new(),
+            seen_since_leaving: Vec::new(),
             has_failed: false,
             hidden_end: None,
             presumed_gone: BTreeSet::new(),
@@ -176,7 +179,10 @@ impl<'a> Walk<'a> {
 
     fn wait_for_question_about_other_runs(&mut self) {
         let others = || self.history.processes.iter().filter(|it| !it.run.is_empty() && it.run != self.process.run);
-        let first = self.own_questions().next().filter(|question| question.kind == QuestionKind::Recheck);
+        let first = self
+            .own_questions()
+            .next()
+            .filter(|question| question.kind == QuestionKind::Recheck && question.asked < self.first_unexplained());
         if let Some(question) = first.filter(|question| others().any(|other| question.message.contains(&other.run))) {
             self.wait_for(question.answered);
         }
@@ -261,6 +267,11 @@ impl<'a> Walk<'a> {
     /// False in the first walk.
     pub fn guess(&mut self) -> bool {
         self.guess_among(2) == 1
+    }
+
+    /// `likely` in the first walk. It changes only the order of the search.
+    pub fn guess_likely(&mut self, likely: bool) -> bool {
+        self.guess() != likely
     }
 
     pub fn guess_among(&mut self, count: usize) -> usize {
