@@ -1,7 +1,7 @@
 //! Finds the work that an earlier process has begun. A resume finishes it, whatever `when` and `done_when` say now: half of a
 //! group can make either of them look as if nothing were left to do.
 
-use crate::position::{WalkPosition, is_within};
+use crate::position::{WalkPosition, is_in_always, is_within};
 use refloat_base::hooks::is_hook;
 use refloat_event::{Outcome, RunState, Unit, UnitPhase};
 use refloat_runbook::Step;
@@ -47,12 +47,14 @@ impl ResumeMemory {
             !matches!(unit.end.as_ref().map(|end| &end.outcome), Some(Outcome::Unreachable { .. }))
         };
         let has_begun = work.iter().any(has_arrived) || group.and_inside().into_iter().any(was_done_by_hand);
-        if !has_begun || is_undone(state, work.iter()) {
+        // no undo covers an `always` step, and what it has released leaves nothing half done
+        let is_cleanup = |step: &Step| group.and_inside().into_iter().any(|inner| is_in_always(inner, step));
+        let changes = || work.iter().filter(|(step, unit)| unit.end.is_none() || !is_cleanup(step));
+        if !has_begun || is_undone(state, changes()) {
             return None;
         }
         let hosts = group.members().iter().flat_map(openings).flat_map(|opening| &opening.hosts);
-        let stands =
-            |host: &&String| !is_undone(state, work.iter().filter(|(_, unit)| unit.start.unit.host() == *host));
+        let stands = |host: &&String| !is_undone(state, changes().filter(|(_, unit)| unit.start.unit.host() == *host));
         Some(hosts.collect::<indexmap::IndexSet<_>>().into_iter().filter(stands).cloned().collect())
     }
 

@@ -10,12 +10,13 @@ use crate::position::{WalkPosition, is_within};
 use crate::stop::{RunStop, StopKind, on_failure};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::{MASK, Redacted};
 use refloat_event::{
     LeftHost, MatchedLine, RecordedQuestion, RunState, StepOpening, StepOutcome, Unit, UnitPhase, UnitState,
 };
 use refloat_plan::CurrentItems;
-use refloat_runbook::{OnFailure, Step};
+use refloat_runbook::{OnFailure, Step, StepBody};
 use refloat_template::Value;
 use refloat_watch::LineMatch;
 
@@ -160,6 +161,26 @@ fn passes_failure_on(step: &Step, path: &str) -> bool {
     !EnteredGroup::is_of_hosts(step) && inside.any(|inner| inner.path == path || passes_failure_on(inner, path))
 }
 
+/// Which group a host has left by its failure at a step.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Departure {
+    /// The step is a group that counts its own failures, and the host has failed its last check.
+    FromItself,
+    FromAround,
+}
+
+impl Departure {
+    /// A host may also be away at the start of such a group, or be the last one of a group that has failed as a whole.
+    pub(crate) fn of(state: &RunState, step: &Step, left: &LeftHost) -> Self {
+        let is_group = matches!(step.body, StepBody::Group(_)) && EnteredGroup::is_of_hosts(step);
+        let is_of_check = matches!(left.reason.code, Some(ReasonCode::VerifyFailed | ReasonCode::GuardUnknown));
+        let mut openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
+        let opening = openings.rfind(|opening| left.pass.starts_with(&opening.pass));
+        let has_failed = opening.is_some_and(|opening| matches!(opening.outcome, Some(StepOutcome::Failed { .. })));
+        if is_group && is_of_check && !has_failed { Self::FromItself } else { Self::FromAround }
+    }
+}
+
 /// Rebuilds the stop with which a host left a step.
 pub(crate) fn again(left: &LeftHost) -> RunStop {
     RunStop::of(StopKind::Failed, left.reason.draft()).on([&left.host])
@@ -257,11 +278,12 @@ impl ResumeMemory {
     }
 
     /// Returns the stops of the hosts that left a step in this pass; none if failures are retried.
-    pub(crate) fn left(&self, at: &WalkPosition, step: &Step) -> Vec<RunStop> {
+    pub(crate) fn left(&self, at: &WalkPosition, step: &Step, departure: Departure) -> Vec<RunStop> {
         if self.again.retry_failed {
             return Vec::new();
         }
-        self.state.left().iter().filter(|left| left.step == step.path && left.pass == at.pass).map(again).collect()
+        let here = self.state.left().iter().filter(|left| left.step == step.path && left.pass == at.pass);
+        here.filter(|left| Departure::of(&self.state, step, left) == departure).map(again).collect()
     }
 
     /// Whether a batch has started, judged by its number or by the units of its hosts.

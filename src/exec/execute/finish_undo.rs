@@ -18,7 +18,8 @@ fn half_way<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<UndoBatch<'a>> {
     let mut backs = unwind(state, steps, None);
     for back in &mut backs {
         back.placements.retain(|_, keys| {
-            keys.iter().any(|key| state.unit(key).is_some_and(|unit| state.is_half_undone(&unit.start.unit)))
+            // an attempt since then has done the step anew
+            keys.last().and_then(|key| state.unit(key)).is_some_and(|unit| state.is_half_undone(&unit.start.unit))
         });
     }
     backs.retain(|back| !back.placements.is_empty());

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
 
-use crate::decide::memory::{again, last_units, listed_in};
+use crate::decide::memory::{Departure, again, last_units, listed_in};
 use crate::decide::rounds::RoundEnds;
 use crate::outputs::{self, nobody_picked, replay_unit};
 use crate::position::group::{EnteredGroup, FailureTally};
@@ -37,6 +37,23 @@ impl Run {
         }
     }
 
+    /// Replays the steps of a group that has stopped, as its `always` has seen them: the step that has stopped it gives null.
+    pub(crate) fn replay_until_failure(&self, at: &WalkPosition, state: &RunState, steps: &[Step]) {
+        self.replay(at, state, steps);
+        let stops =
+            |step: &&Step| matches!(step.body, StepBody::Action(_)) && on_failure(step) != Some(OnFailure::Continue);
+        for step in steps.iter().flat_map(Step::and_inside).filter(stops) {
+            let hosts = state.step(&step.path, UnitPhase::Apply).map_or(&[][..], |known| &known.hosts);
+            for unit in last_units(state, at, step, hosts) {
+                let host = unit.start.unit.host();
+                let has_failed = unit.end.as_ref().is_some_and(|end| !end.outcome.is_good());
+                if has_failed && !state.left().iter().any(|left| left.step == step.path && left.host == host) {
+                    at.scope.around(&step.path).regain(&step.id.value, host);
+                }
+            }
+        }
+    }
+
     /// Replays a step in the current loop pass. Does nothing if the run never reached it.
     pub(crate) fn replay_step(&self, at: &WalkPosition, state: &RunState, step: &Step) {
         let Some(known) = state.step(&step.path, UnitPhase::Apply) else { return };
@@ -54,7 +71,9 @@ impl Run {
             outputs::lose(at, step, host, why);
         }
         // a step also ends as skipped if hosts have left it, and the others have no work
-        if matches!(last.outcome, Some(StepOutcome::Skipped { .. })) && stops_at(state, at, step).is_empty() {
+        if matches!(last.outcome, Some(StepOutcome::Skipped { .. }))
+            && stops_at(state, at, step, Departure::FromAround).is_empty()
+        {
             nobody_picked(at, step);
         } else if step.flow.repeat.is_some() {
             for round in RoundEnds::of(state, step, &at.pass).reached(step, &hosts) {
@@ -89,12 +108,15 @@ impl Run {
     /// Replays a step for one item, or a step without items.
     pub(crate) fn replay_batches(&self, at: &WalkPosition, state: &RunState, step: &Step, hosts: &[String]) {
         let mut tally = FailureTally::new(step.flow.tolerate, hosts.len());
-        let left = stops_at(state, at, step);
+        let left = stops_at(state, at, step, Departure::FromAround);
         match &step.body {
             StepBody::Group(members) => {
                 let at = at.inside(EnteredGroup::default());
                 self.leave_again(&at, step, &mut tally, &left);
                 let inside = at.inside(EnteredGroup::new(step, hosts, hosts, tally));
+                for stop in stops_at(state, &at, step, Departure::FromItself) {
+                    outputs::keep_failure(self.redactor(), &at, step, &stop);
+                }
                 for batch in batches(state, step, &at.pass) {
                     let pass: Vec<u32> = at.pass.iter().copied().chain(batch).collect();
                     let in_batch = |at: &WalkPosition| at.in_pass(pass.clone()).with_results_of_batch(step, &[]);
@@ -191,9 +213,9 @@ impl Run {
 }
 
 /// Rebuilds the stops of the hosts that left at a step, in this pass or within it.
-fn stops_at(state: &RunState, at: &WalkPosition, step: &Step) -> Vec<RunStop> {
+fn stops_at(state: &RunState, at: &WalkPosition, step: &Step, departure: Departure) -> Vec<RunStop> {
     let here = state.left().iter().filter(|left| left.step == step.path && left.pass.starts_with(&at.pass));
-    here.map(again).collect()
+    here.filter(|left| Departure::of(state, step, left) == departure).map(again).collect()
 }
 
 /// Merges the items of a step's openings. Later openings add those of other hosts.

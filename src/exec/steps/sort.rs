@@ -46,6 +46,11 @@ impl Run {
                     .await?;
                 decision = Decision::Doubt(*attempt);
             }
+            if let Decision::AskHost(attempt) = decision
+                && Box::pin(self.drop_if_needless(at, step, &nth(attempt))).await?
+            {
+                decision = Decision::Start(attempt + 1);
+            }
             match decision {
                 Decision::Start(attempt) => sorted.fresh.push(nth(attempt)),
                 Decision::AskHost(attempt) => sorted.asked.push(nth(attempt)),
@@ -82,6 +87,20 @@ impl Run {
             }
         }
         Ok(sorted)
+    }
+
+    /// Ends an attempt that has never reached its host, if `done_when` holds there by now. Returns whether it has.
+    async fn drop_if_needless(&self, at: &WalkPosition, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
+        let is_needless = !step.done_when.is_empty()
+            && matches!(self.guards().done_on(at, step, &attempt.placement.subject).await, Ok(Some(_)))
+            && matches!(self.units().host_record(at, step, attempt).await, Some(FencedUnit::Never));
+        if is_needless {
+            let reason = self.redactor().reason(ReasonCode::NotStarted, "it was recorded by a process that has ended");
+            self.log
+                .end(attempt.unit.key(), Outcome::Unreachable { reason }, outputs::none(self.redactor()), 0)
+                .await?;
+        }
+        Ok(is_needless)
     }
 
     /// Whether `done_when` shows that a unit with an unknown outcome took effect. If so, records that.

@@ -280,16 +280,21 @@ impl Undoer<'_> {
         let step = back.step;
         let mut ready = Vec::new();
         let mut starts = Vec::new();
+        let mut links = Vec::new();
         for (placement, keys) in placements {
             if self.is_undone(at, back, placement, at.entry, keys) {
                 continue;
             }
-            match self.prepare(at, action, back, placement, keys) {
-                Ok((one, what)) => {
+            let link = self.units.link_of(placement).map_err(|stop| stop.reason.to_string());
+            match link.and_then(|link| {
+                Ok((link, self.prepare(at, action, back, placement, keys).map_err(|why| why.to_string())?))
+            }) {
+                Ok((link, (one, what))) => {
                     let unit = self.units.next_attempt(at, step, placement).unit;
                     let body = Digest::of_parts(["undo", &one.body()]);
                     starts.push(UnitStart::new(unit, body, self.log.redactor().redact(what)));
                     ready.push((placement, keys, one));
+                    links.push(link);
                 }
                 Err(why) => drop(left.insert(placement.subject.clone(), format!("{}: {why}", step.path))),
             }
@@ -306,8 +311,7 @@ impl Undoer<'_> {
                 return Ok(());
             }
         };
-        let links = ready.iter().filter_map(|(placement, ..)| self.hosts.link(&placement.executor));
-        let writers = permits.into_iter().zip(links).map(|(permit, link)| HostWriter::new(&**link, permit));
+        let writers = permits.into_iter().zip(links).map(|(permit, link)| HostWriter::new(link, permit));
         let writers: Vec<HostWriter<'_>> =
             writers.map(|writer| writer.reconnecting_within(step.surroundings.reconnect_within())).collect();
         let part = |((placement, keys, ready), writer): ((_, &'_ Vec<UnitKey>, _), _)| {

@@ -333,6 +333,14 @@ impl<'a> Units<'a> {
         }
     }
 
+    /// A step has left out the hosts without a connection, but an undo meets them: an earlier process may have changed them.
+    pub(super) fn link_of(&self, placement: &Placement) -> Result<&'a dyn Link, RunStop> {
+        self.hosts.link(&placement.executor).map(|link| &**link).ok_or_else(|| {
+            let why = format!("{placement}: cannot be reached");
+            RunStop::new(StopKind::Unreachable, ReasonCode::Unreachable, why).on([placement.subject.as_str()])
+        })
+    }
+
     /// Creates a writer that reports its progress to the live display.
     fn writer(&self, link: &'a dyn Link, permit: Permit, ready: &dyn PreparedAction) -> HostWriter<'a> {
         let log = self.log;
@@ -358,6 +366,7 @@ impl<'a> Units<'a> {
         ready: Vec<Box<dyn PreparedAction>>,
         begun: Vec<bool>,
     ) -> Result<Vec<Part<'a>>, Halt> {
+        let links = attempts.iter().map(|attempt| self.link_of(&attempt.placement)).collect::<Result<Vec<_>, _>>()?;
         let boots = self.boots(action, attempts);
         let mut bodies = std::collections::HashSet::new();
         let starts = attempts.iter().zip(&ready).map(|(attempt, ready)| {
@@ -369,13 +378,11 @@ impl<'a> Units<'a> {
             evidence::with_reads(self.log.redactor(), at, step, start)
         });
         let permits = self.permits(step, starts.collect()).await?;
-        // hosts without a connection were left out before
-        let links = attempts.iter().filter_map(|attempt| self.hosts.link(&attempt.placement.executor));
         let writers = permits.into_iter().zip(links).zip(boots);
         let since = self.clock.elapsed();
         let all = attempts.iter().map(|attempt| &attempt.placement).zip(ready).zip(writers).zip(begun);
         let parts = all.map(|(((placement, ready), ((permit, link), boot)), begun)| {
-            let writer = self.writer(&**link, permit, &*ready).of_boot(boot);
+            let writer = self.writer(link, permit, &*ready).of_boot(boot);
             let writer = writer.reconnecting_within(step.surroundings.reconnect_within());
             Part { placement, ready, writer, begun, since }
         });

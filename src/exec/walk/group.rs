@@ -5,6 +5,7 @@
 
 use indexmap::IndexMap;
 
+use crate::decide::memory::Departure;
 use crate::decide::reentry::Reentry;
 use crate::decide::skip::SkipCause;
 use crate::outputs;
@@ -54,7 +55,7 @@ impl Run {
             Reentry::AfterAlways(path) => {
                 // that step may read the outputs of the others
                 if let Some(memory) = &self.memory {
-                    self.replay(&inside, &memory.state, members);
+                    self.replay_until_failure(&inside, &memory.state, members);
                 }
                 let why = format!(
                     "`{}` had stopped, and its `always` step `{path}` was cut off. That comes first",
@@ -67,6 +68,14 @@ impl Run {
             Reentry::Now => self.steps(&inside, members).await,
         };
         if result.is_ok() && !at.end.is_reached() && !at.has_batch_failed() {
+            let failed = self
+                .memory
+                .as_ref()
+                .map(|memory| memory.left(&inside, step, Departure::FromItself))
+                .unwrap_or_default();
+            self.leave_again(&inside, step, &mut FailureTally::default(), &failed);
+            let done: Vec<String> =
+                done.into_iter().filter(|host| !failed.iter().any(|stop| stop.hosts.contains(host))).collect();
             result = match self.after_last(&inside, step, &done, &open).await {
                 // a host that fails the final checks leaves the group, as after a failed step
                 Err(Halt::Stop(stop)) if EnteredGroup::is_of_hosts(step) || step.on_failure.is_none() => {
@@ -216,7 +225,7 @@ impl Run {
         hosts: &mut Vec<String>,
         tally: &mut FailureTally,
     ) {
-        let left = self.memory.as_ref().map(|memory| memory.left(at, step)).unwrap_or_default();
+        let left = self.memory.as_ref().map(|memory| memory.left(at, step, Departure::FromAround)).unwrap_or_default();
         self.leave_again(at, step, tally, &left);
         hosts.retain(|host| !left.iter().any(|stop| stop.hosts.contains(host)));
     }

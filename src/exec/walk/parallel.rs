@@ -14,6 +14,7 @@ use crate::position::branch::ParallelFork;
 use crate::position::{RedoWork, WalkPosition, is_within};
 use crate::run::Run;
 use crate::stop::{Halt, HaltedStep, RunStop, StopKind, on_failure, worse};
+use refloat_base::reason::ReasonCode;
 use refloat_base::task::join_all;
 use refloat_event::{StepOpening, UnitPhase};
 use refloat_runbook::{OnFailure, Step};
@@ -79,7 +80,9 @@ impl Run {
     /// Stops the other branches after a failure, before any `always` runs, unless an enclosing group may still tolerate it.
     pub(crate) fn stop_siblings(&self, at: &WalkPosition, step: &Step, (path, halt): &HaltedStep) {
         let Halt::Stop(stop) = halt else { return };
-        if stop.kind == StopKind::Sibling || at.may_tolerate(&stop.hosts) {
+        // nothing tolerates a refusal or a no, or continues after it
+        let is_final = stop.kind == StopKind::Unready || stop.reason.code == Some(ReasonCode::GateRefused);
+        if stop.kind == StopKind::Sibling || !is_final && at.may_tolerate(&stop.hosts) {
             return;
         }
         for fork in at.branches.iter().map(|branch| &branch.fork) {
@@ -87,7 +90,7 @@ impl Run {
                 let inside = around.path != fork.path && is_within(&around.path, &fork.path);
                 inside && is_within(&step.path, &around.path) && on_failure(around) == Some(OnFailure::Continue)
             };
-            if !self.plan.runbook.all_steps().into_iter().any(continues) {
+            if is_final || !self.plan.runbook.all_steps().into_iter().any(continues) {
                 fork.fail(path);
             }
         }

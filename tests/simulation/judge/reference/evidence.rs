@@ -138,6 +138,10 @@ impl Walk<'_> {
                 && (is_its_host(it.host) || is_its_host(it.line.subject))
         });
         if is_loss {
+            // the data of that backup is gone, and no later copy could have it
+            if matches!(fact, Fact::Saved(_, host) if *host != command.line.subject) {
+                return work.any(|it| it.line.step == command.line.step && it.fate.is_done());
+            }
             let is_result =
                 self.step(fact.step()).body != Body::Require && matches!(fact, Fact::Healthy(..) | Fact::Kept(_));
             return is_result && work.any(|it| it.line.verb == Verb::Restart);

@@ -12,8 +12,13 @@ use crate::story::book::{Body, Ending, Host, OnFailure, Rerun, Step};
 
 impl<'a> Walk<'a> {
     pub fn group(&mut self, step: &'a Step, hosts: &[Host], place: &Place<'a>, tally: &mut Tally) -> Flow {
-        let wanted = self.wanted(step, hosts)?;
-        if wanted.is_empty() && (place.hosts.is_some() || !self.holds_without_host(step)?) {
+        let mut wanted = self.wanted(step, hosts)?;
+        let unwanted: Vec<Host> = hosts.iter().copied().filter(|host| !wanted.contains(host)).collect();
+        wanted.extend(unwanted.into_iter().filter(|host| self.may_be_half_done(step, Some(*host), place)));
+        wanted.sort_unstable();
+        if wanted.is_empty()
+            && (place.hosts.is_some() || !self.holds_without_host(step)? && !self.may_be_half_done(step, None, place))
+        {
             return Ok(());
         }
         let all = self.without_unreachable(step, wanted, place, tally)?;
@@ -36,6 +41,17 @@ impl<'a> Walk<'a> {
             ended?;
         }
         Ok(())
+    }
+
+    /// A group that has begun its changes is finished, whatever its `when` says now.
+    fn may_be_half_done(&mut self, group: &Step, host: Option<Host>, place: &Place<'_>) -> bool {
+        let stands = |unit: &Unit| {
+            let line = &self.history.commands[unit.command].line;
+            unit.undo != UndoState::Undone
+                && host.is_none_or(|host| host == line.subject)
+                && !group.and_inside().iter().flat_map(|it| it.always()).any(|last| last.contains(line.step))
+        };
+        self.units_in(group.members(), place).any(stands) && self.guess()
     }
 
     /// Hosts that are away count as failed before the first batch. So do those that have failed its last check, and are not retried.
@@ -71,7 +87,11 @@ impl<'a> Walk<'a> {
             self.units_in(step.always(), &inside).map(|unit| self.history.commands[unit.command].began).max();
         let has_failure =
             self.units_in(step.members(), &inside).any(|it| !self.history.commands[it.command].fate.is_done());
-        let is_open = has_failure || !self.is_finished(step, place);
+        // the judge does not follow the undo of a restart
+        let has_restart = || step.and_inside().iter().any(|it| it.body == Body::Restart);
+        let is_open = has_failure
+            || !self.is_finished(step, place)
+            || place.redo > Redo::Nothing && self.may_have_undone() && has_restart();
         if last_always.is_some() && self.cannot_repeat(step, &inside) && is_open && self.guess() {
             return Err(Halt::Refused);
         }

@@ -149,7 +149,9 @@ impl Walk<'_> {
                 if self.departed.contains(&host) {
                     self.seen_since_leaving.push(fact.clone());
                 }
-                self.grounds.push(fact);
+                if step.body == Body::Require || step.and_inside().iter().any(|it| it.change().is_some()) {
+                    self.grounds.push(fact);
+                }
             } else {
                 self.memory.held.remove(&held);
                 failed.push(host);

@@ -179,10 +179,11 @@ impl<'a> Walk<'a> {
 
     fn wait_for_question_about_other_runs(&mut self) {
         let others = || self.history.processes.iter().filter(|it| !it.run.is_empty() && it.run != self.process.run);
-        let first = self
-            .own_questions()
-            .next()
-            .filter(|question| question.kind == QuestionKind::Recheck && question.asked < self.first_unexplained());
+        let first = self.own_questions().next().filter(|question| {
+            self.process.typed.verb == person::Verb::Resume
+                && question.kind == QuestionKind::Recheck
+                && question.asked < self.first_unexplained()
+        });
         if let Some(question) = first.filter(|question| others().any(|other| question.message.contains(&other.run))) {
             self.wait_for(question.answered);
         }
