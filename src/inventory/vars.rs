@@ -137,7 +137,12 @@ impl HostVars {
         Some(HostVar { value: Err(why.map(|why| format!("{why}, and {error}"))), ..var })
     }
 
-    /// The decrypted texts that were inserted into longer values. They are secrets by themselves.
+    /// Adds the passwords of which Jinja makes a var to the pieces, also where nothing is encrypted.
+    pub fn note_passwords_in(&mut self, name: &str) {
+        self.pieces.extend(self.ansible.iter().flat_map(|scope| scope.passwords_in(name)));
+    }
+
+    /// The passwords and decrypted texts that were inserted into longer values. They are secrets by themselves.
     pub fn pieces(&self) -> &[String] {
         &self.pieces
     }

@@ -8,6 +8,9 @@ use refloat_runbook::{Runbook, ValueType, Var};
 /// whether a var is set by the environment.
 pub(super) fn decrypt(book: &Runbook, host: &mut Host, is_built_in: bool, is_given: impl Fn(&str) -> bool) {
     for (name, var) in &book.vars {
+        if var.limits.kind.value == ValueType::Secret {
+            host.vars.note_passwords_in(name);
+        }
         let Some(mut need) = need(host, var, is_given(name)) else { continue };
         // a built-in runbook asks the host for what the inventory does not say, and nobody needs a password for that
         if is_built_in && host.vars.get(name).is_none() {

@@ -14,7 +14,7 @@ pub struct CheckedBook<'a> {
 /// Why a runbook was not checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotCheckedReason {
-    /// Its text is wrong, or there is no journal.
+    /// Its text or its inventory is wrong, or there is no journal.
     NotBegun,
     /// The check was ended before its turn.
     Ended,
@@ -23,7 +23,7 @@ pub enum NotCheckedReason {
 impl NotCheckedReason {
     pub(super) fn words(self) -> &'static str {
         match self {
-            Self::NotBegun => "invalid runbook, or the journal is unavailable",
+            Self::NotBegun => "invalid runbook or inventory, or the journal is unavailable",
             Self::Ended => "not checked: the check was cancelled",
         }
     }

@@ -225,6 +225,15 @@ impl HostScope {
         Ok((Some(resolved.named(scope, name, &written)), resolved.pieces))
     }
 
+    /// The passwords in the clear that were inserted into a var.
+    pub fn passwords_in(&self, name: &str) -> Vec<String> {
+        let Self { scope, host } = self;
+        let tree = scope.written(host, name, None).ok().and_then(|written| written.tree);
+        tree.and_then(|tree| jinja::resolve(scope, host, &tree, None).ok())
+            .map(|resolved| resolved.pieces)
+            .unwrap_or_default()
+    }
+
     /// The strongest file of `host_vars` that is encrypted and may set one of these vars.
     pub fn closed_host_file(&self, names: &[&str]) -> Option<Span> {
         let mut closed = names.iter().filter_map(|name| self.scope.written(&self.host, name, None).ok()?.closed);

@@ -106,6 +106,25 @@ open: "{{ users[0].name }} {{ use_token }}"
 }
 
 #[test]
+fn the_password_inside_a_longer_secret_is_masked_by_itself() {
+    let tree = Tree::new("@@ hosts\nhere ansible_connection=local db_password=hunter2-a dsn='app:{{ db_password }}'\n");
+    tree.write(
+        "r.yaml",
+        r#"runbook: t/r
+risk: read-only
+vars: { dsn: { type: secret } }
+steps:
+  - id: login
+    hosts: here
+    env: { DSN: "{{vars.dsn}}" }
+    gather: { it: { command: 'echo "refused ${DSN#app:}" >&2; exit 1' } }
+"#,
+    );
+    has(&tree.run(1, "run r.yaml -i hosts"), &["refused [secret]"]);
+    has_no_password(&tree, &["state"]);
+}
+
+#[test]
 fn an_encrypted_file_is_named_when_a_value_may_be_in_it() {
     let tree =
         Tree::new("@@ hosts\na p=1 q='{{ r | default(1) }}'\n@@ group_vars/all/vault\n$ANSIBLE_VAULT;1.1;AES256\n61");
