@@ -151,7 +151,8 @@ fn an_undo_that_cannot_be_rendered_for_one_host_still_runs_on_the_other() {
       - { id: check, require: { path: OUT/never } }
 ",
     );
-    env.write("inventory.yaml", "hosts: { a: { connect: { via: local } }, b: { connect: { via: local } } }");
+    let hosts = "{ a: { connect: { via: local } }, b: { connect: { via: exec, command: [env] } } }";
+    env.write("inventory.yaml", &format!("inventory: test\nhosts: {hosts}\n"));
     env.write("out/slots-a", "0");
     env.write("out/slots-b", "4");
     let said = env.refloat(&["run", "book.yaml", "-i", "inventory.yaml"]).all();
