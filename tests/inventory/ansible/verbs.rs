@@ -120,7 +120,7 @@ steps:
     gather: { it: { command: 'echo "refused ${DSN#app:}" >&2; exit 1' } }
 "#,
     );
-    has(&tree.run(2, "run r.yaml -i hosts"), &["refused [secret]"]);
+    has(&tree.run(4, "run r.yaml -i hosts"), &["refused [secret]"]);
     has_no_password(&tree, &["state"]);
 }
 
